@@ -56,11 +56,7 @@ func (s Site) editEnv(want tlschange.JVM) error {
 	if err != nil {
 		return err
 	}
-	script, err := readFile(path)
-	if err != nil {
-		return err
-	}
-	return unwritable(rewrite(path, []byte(want.Script(string(script)))), path)
+	return update(path, func(script []byte) ([]byte, error) { return []byte(want.Script(string(script))), nil })
 }
 
 // envScript returns the content of cassandra-env.sh, or "" if it is unreadable.

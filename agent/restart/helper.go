@@ -11,7 +11,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/helper"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -43,8 +42,10 @@ type Host interface {
 	CheckWrite(ctx context.Context) error
 	// CheckEnv does the same for cassandra-env.sh.
 	CheckEnv(ctx context.Context) error
-	// Restore puts the copy back, if the copy has the settings.
+	// Restore undoes the last edit, if the file had the settings before it. Other edits stay. If they cannot, it keeps a copy.
 	Restore(ctx context.Context, want tlschange.Settings) error
+	// RestoreWhole is Restore, but leaves other edits only in the copy.
+	RestoreWhole(ctx context.Context, want tlschange.Settings) error
 	// Restart runs the hook to its end.
 	Restart(ctx context.Context) error
 }
@@ -57,6 +58,8 @@ type request struct {
 	Settings tlschange.Settings `json:"settings"`
 	Password string             `json:"password,omitempty"`
 	Recall   Recall             `json:"recall,omitzero"`
+	// Whole selects RestoreWhole. The helper of release 1.0.0 always restores the whole file.
+	Whole bool `json:"whole,omitempty"`
 }
 
 // Serve runs the helper until the agent disconnects. held returns an error while local files forbid changes. It does not
@@ -80,7 +83,7 @@ func Serve(ctx context.Context, rw io.ReadWriter, sites []Site, held func() erro
 			case q.Do == "check-env" && s.ManageYAML:
 				return none, s.CheckEnv(ctx)
 			case q.Do == "restore" && s.ManageYAML:
-				return none, s.Restore(ctx, q.Settings)
+				return none, s.restore(q.Settings, q.Whole)
 			case q.Do == "restart" && s.Hook != "":
 				return none, s.Restart(ctx)
 			}
@@ -107,56 +110,32 @@ func (s Site) EditFrom(_ context.Context, from Recall, want tlschange.Settings, 
 	if err != nil {
 		return err
 	}
-	data, err := readFile(path)
-	if err != nil {
-		return err
-	}
-	recalled, err := s.recalled(path, data, want, from)
-	if err != nil {
-		return err
-	}
-	out, err := s.edited(recalled, want, password)
-	env := s.envFor(want.JVM, from.OwnJMX)
-	if err != nil || bytes.Equal(out, data) && s.hasEnv(env) {
-		return err
-	}
-	// Logins that only come back were not turned on by this helper, so they open no way back.
-	if err := s.guardAccess(path, recalled, want); err != nil {
-		return err
-	}
-	if err := atomicfile.Replace(path+BackupSuffix, data, 0o600); err != nil {
-		return unwritable(err, path+BackupSuffix)
-	}
-	if err := rewrite(path, out); err != nil {
-		return unwritable(err, path)
-	}
-	return cmp.Or(s.writeEnv(env), endWayBack(path, want))
-}
 
-// Restore implements Host.
-func (s Site) Restore(_ context.Context, want tlschange.Settings) error {
-	path, err := resolve(s.Config)
-	if err != nil {
-		return err
-	}
-	if err := s.writeEnv(s.envFor(want.JVM, s.hasJMXRecord())); err != nil {
-		return err
-	}
-	data, err := readFile(path + BackupSuffix)
-	if err != nil {
-		return err
-	}
-	inst, err := s.Read.Parse(s.Config, data)
-	if err != nil || !tlschange.Same(inst.Settings(), &want) {
-		return fault.New(fault.Refused, "no-yaml-copy", "%s does not have the settings that Cassandra ran with", path+BackupSuffix).
-			Do("put the previous cassandra.yaml back yourself")
-	}
-	if present, err := readFile(path); err == nil {
-		if err := s.guardAccess(path, present, *inst.Settings()); err != nil {
-			return err
+	env, isNeeded := s.envFor(want.JVM, from.OwnJMX), false
+	err = update(path, func(data []byte) ([]byte, error) {
+		recalled, err := s.recalled(path, data, want, from)
+		if err != nil {
+			return nil, err
 		}
+		out, err := s.edited(recalled, want, password)
+		if err != nil {
+			return nil, err
+		}
+		if isNeeded = !bytes.Equal(out, data) || !s.hasEnv(env); !isNeeded {
+			return data, nil
+		}
+
+		// Logins that only come back were not turned on by this helper, so they open no way back.
+		if err := s.guardAccess(path, recalled, want); err != nil {
+			return nil, err
+		}
+		return out, recordEdit(path, data, out)
+	})
+	if err != nil || !isNeeded {
+		return err
 	}
-	return unwritable(rewrite(path, data), path)
+
+	return cmp.Or(s.writeEnv(env), endWayBack(path, want))
 }
 
 func readFile(path string) ([]byte, error) {
@@ -204,7 +183,7 @@ func Spawn(instance, program string, args ...string) Client {
 
 // EditFrom implements Host.
 func (c Client) EditFrom(ctx context.Context, from Recall, want tlschange.Settings, password string) error {
-	return c.helper.Call(ctx, request{"edit", c.instance, want, password, from}, &struct{}{})
+	return c.helper.Call(ctx, request{Do: "edit", Instance: c.instance, Settings: want, Password: password, Recall: from}, &struct{}{})
 }
 
 // Remember implements Host.
@@ -225,6 +204,11 @@ func (c Client) CheckEnv(ctx context.Context) error {
 // Restore implements Host.
 func (c Client) Restore(ctx context.Context, want tlschange.Settings) error {
 	return c.helper.Call(ctx, request{Do: "restore", Instance: c.instance, Settings: want}, &struct{}{})
+}
+
+// RestoreWhole implements Host.
+func (c Client) RestoreWhole(ctx context.Context, want tlschange.Settings) error {
+	return c.helper.Call(ctx, request{Do: "restore", Instance: c.instance, Settings: want, Whole: true}, &struct{}{})
 }
 
 // Restart implements Host.

@@ -19,7 +19,7 @@ func Trusted(string) (string, error) { return "", unsupported() }
 
 func resolve(string) (string, error) { return "", unsupported() }
 
-func rewrite(string, []byte) error { return unsupported() }
+func rewrite(string, []byte, []byte) error { return unsupported() }
 
 func ownGroup(*exec.Cmd) {}
 

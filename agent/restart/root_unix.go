@@ -3,6 +3,7 @@
 package restart
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/rand"
 	"errors"
@@ -64,7 +65,15 @@ func resolve(path string) (string, error) {
 
 // rewrite replaces a file atomically, with its owner and mode. Unlike atomicfile.Update it changes the owner through the
 // open file, because Cassandra's user may own the folder and swap a name for a link.
-func rewrite(path string, data []byte) error { return stage(path, data, os.Rename) }
+// It returns errChanged if the file no longer has the content old.
+func rewrite(path string, old, data []byte) error {
+	return stage(path, data, func(staged, path string) error {
+		if present, err := readFile(path); err != nil || !bytes.Equal(present, old) {
+			return errChanged
+		}
+		return os.Rename(staged, path)
+	})
+}
 
 // tryRewrite does all that rewrite does, except for the rename.
 func tryRewrite(path string) error {

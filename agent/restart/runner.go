@@ -1,8 +1,8 @@
 // Package restart takes one Cassandra through a step of a migration: edit cassandra.yaml, wait for the stores, restart, and
 // wait until the node is back. README.md explains the design.
 //
-// It calls the hook only with the controllers' leave, and at most twice in a step: once to restart, and once after it has
-// restored the previous file. It saves each phase before the effect, so a killed agent never repeats a restart.
+// It calls the hook only with the controllers' leave, and at most three times in a step: to restart, after it has undone its edit,
+// and after it has put the whole previous file back. It saves each phase before the effect, so a killed agent never repeats a restart.
 package restart
 
 import (

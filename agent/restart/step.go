@@ -45,6 +45,10 @@ type step struct {
 	Protections []string `json:"protections,omitempty"`
 	Start       start    `json:"start,omitzero"`
 	Service     service  `json:"service,omitzero"`
+	// Copies are the helper's kept copies that the step need not name: older ones, and those that Detail has.
+	Copies map[string]int64 `json:"copies,omitempty"`
+	// RestoredWhole is true once the step has tried the whole previous file.
+	RestoredWhole bool `json:"restoredWhole,omitempty"`
 }
 
 // View is what the node shows now.
@@ -91,7 +95,7 @@ func (r *Runner) Advance(ctx context.Context, v View) (changedFile bool) {
 	if v.Informed && v.Target.GetStep() != s.ID && s.Phase != restarting && s.Phase != restoring {
 		*s = step{}
 		if t := v.Target; t.GetStep() != 0 {
-			*s = step{ID: t.Step, Phase: editing, Want: tlschange.FromProto(t.Settings), Force: t.Force}
+			*s = step{ID: t.Step, Phase: editing, Want: tlschange.FromProto(t.Settings), Force: t.Force, Copies: r.Site.keptCopies()}
 			if r.inst != nil && r.inst.Settings() != nil {
 				s.Protections = r.inst.Settings().Protections()
 			}
@@ -103,7 +107,7 @@ func (r *Runner) Advance(ctx context.Context, v View) (changedFile bool) {
 	case restarting:
 		changedFile = r.awaitNode(ctx, v)
 	case restoring:
-		r.awaitRestored(v)
+		changedFile = r.awaitRestored(ctx, v)
 	}
 	if s.ID != was.ID || s.Phase != was.Phase {
 		r.Logger.Info("migration step", "step", s.ID, "phase", s.Phase.String(), "detail", s.Detail)
@@ -229,44 +233,4 @@ func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 		return r.giveUp(ctx, v, why)
 	}
 	return v.Now.After(s.Deadline) && r.giveUp(ctx, v, fmt.Sprintf("the node was not back within %s: %s", r.Site.Timeout, s.Detail))
-}
-
-// giveUp restores the previous cassandra.yaml. If the hook took the node down, it calls the hook once more.
-func (r *Runner) giveUp(ctx context.Context, v View, why string) (changedFile bool) {
-	s := &r.Step
-	s.Phase, s.Detail = failed, why
-	if !r.Site.ManageYAML || s.Want == nil || s.Before == nil || tlschange.Same(s.Before, s.Want) {
-		return false
-	}
-	call, cancel := context.WithTimeout(context.WithoutCancel(ctx), helperFor)
-	defer cancel()
-	if err := r.Host.Restore(call, *s.Before); err != nil {
-		s.Detail += ". Restoring cassandra.yaml failed: " + describe(err)
-		return false
-	}
-	s.Detail += ". The previous cassandra.yaml is back"
-	if s.Hooked && (r.process() != s.Process || !v.Up) {
-		s.Phase, s.Deadline = restoring, v.Now.Add(r.Site.Timeout)
-		s.Start = newStart(s.Start.Log, r.process())
-		_ = r.save() // logged; bringing the node back matters more
-		r.startHook(ctx)
-	}
-	return true
-}
-
-func (r *Runner) awaitRestored(v View) {
-	s := &r.Step
-	switch runs, err := r.hookResult(); {
-	case runs:
-	case err != nil:
-		s.Phase, s.Detail = failed, s.Detail+", but the restart with it failed too: "+describe(err)
-	case v.Up && tlschange.Same(r.running(), s.Before):
-		s.Phase, s.Detail = failed, s.Detail+", and Cassandra runs with it"
-	case v.Now.After(s.Deadline):
-		s.Phase, s.Detail = failed, s.Detail+", but Cassandra has not come back with it either"
-	default:
-		if r.whyDead(v) != "" {
-			s.Phase, s.Detail = failed, s.Detail+", but Cassandra does not start with it either"
-		}
-	}
 }

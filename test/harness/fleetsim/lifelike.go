@@ -110,6 +110,9 @@ func (lifelike) EditFrom(context.Context, restart.Recall, tlschange.Settings, st
 // Restore implements restart.Host.
 func (lifelike) Restore(context.Context, tlschange.Settings) error { return errNoEdit }
 
+// RestoreWhole implements restart.Host.
+func (lifelike) RestoreWhole(context.Context, tlschange.Settings) error { return errNoEdit }
+
 // Remember implements restart.Host.
 func (lifelike) Remember(context.Context, string) error { return nil }
 
