@@ -56,7 +56,7 @@ func (n *Node) hasInstalled(store string) bool {
 
 // migrate advances the node's step of a migration, if it has one.
 func (n *Node) migrate(ctx context.Context, target *agentv1.Target) {
-	if target.GetMigration() == nil && n.migration.runner.Step.ID == 0 {
+	if target.GetMigration() == nil && n.migration.runner.IsIdle() {
 		return
 	}
 	v := restart.View{Now: n.now(), Target: target.GetMigration(), Informed: target != nil, Held: n.whyHeld(), Required: n.guard.Required,

@@ -53,6 +53,8 @@ type saved struct {
 	Process string              `json:"process"`
 	Loaded  *tlschange.Settings `json:"loaded"`
 	Step    step                `json:"step"`
+	// Failed is the last step if it failed, until the next one begins or the migration ends.
+	Failed *step `json:"failed,omitempty"`
 }
 
 // Runner runs the steps of one Cassandra. Only the node's main loop may use it.

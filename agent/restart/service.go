@@ -16,12 +16,37 @@ import (
 // driversBackWithin is the longest wait for the drivers. Those for Java and Go retry a node at least once a minute by default.
 const driversBackWithin = 70 * time.Second
 
-// service is what the node did before its restart, and how far the new process has come to do the same.
-type service struct {
-	// Worked, Clients and Release are from the last self-check of the previous process.
+// A baseline is what a restarted Cassandra must do again.
+type baseline struct {
+	// Worked, Clients and Release are from the last self-check of Process.
+	Process string         `json:"process,omitempty"`
 	Worked  []string       `json:"worked,omitempty"`
 	Clients map[string]int `json:"clients,omitempty"`
 	Release string         `json:"release,omitempty"`
+	// Owed are the checks of Worked that an earlier process passed, and Process has not.
+	Owed []string `json:"owed,omitempty"`
+}
+
+// with returns the baseline after a self-check of a Cassandra of that release. A restart takes no check out of it.
+func (b baseline) with(report selfcheck.Report, release string) baseline {
+	owed, passed := b.Owed, report.Passed()
+	if report.Process != b.Process {
+		owed = b.Worked
+	}
+	owed = slices.DeleteFunc(slices.Clone(owed), func(name string) bool {
+		return slices.Contains(passed, name) || name == selfcheck.Schema && release != b.Release
+	})
+
+	next := baseline{Process: report.Process, Worked: slices.Concat(passed, owed), Clients: report.Clients, Release: release, Owed: owed}
+	if len(owed) > 0 && len(next.Clients) == 0 { // the drivers of a broken node come back with it
+		next.Clients = b.Clients
+	}
+	return next
+}
+
+// service is what the node did before its restart, and how far the new process has come to do the same.
+type service struct {
+	baseline
 	// NamesTried is true once the certificates have the host names that the new settings verify.
 	NamesTried bool `json:"namesTried,omitempty"`
 	// Asked is when the step began to wait for a self-check.
@@ -70,7 +95,7 @@ func (r *Runner) whyNamesFail(v View) string {
 
 // noteService remembers what the running process does. An operator may restart it at any time, so any check of it will do.
 func (r *Runner) noteService(v View) {
-	if v.Check == nil || !v.Up {
+	if v.Check == nil || !v.Up || r.inst == nil {
 		return
 	}
 	if v.Checked.Process != r.process() {
@@ -79,7 +104,7 @@ func (r *Runner) noteService(v View) {
 	}
 
 	s := &r.Step.Service
-	s.Worked, s.Clients, s.Release = v.Checked.Passed(), v.Checked.Clients, r.inst.Process.Version
+	s.baseline = s.with(v.Checked, r.inst.Process.Version)
 	_ = r.save() // logged; the restart may be a reboot
 }
 

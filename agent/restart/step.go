@@ -39,6 +39,8 @@ type step struct {
 	Edited   bool      `json:"edited,omitempty"`
 	Hooked   bool      `json:"hooked,omitempty"`
 	Deadline time.Time `json:"deadline,omitzero"`
+	// Unchecked is true if the node must pass the checks of a restart, also if it already runs with Want.
+	Unchecked bool `json:"unchecked,omitempty"`
 	// IsolatedSince is when the new process first listened on all ports without finding its ring.
 	IsolatedSince time.Time `json:"isolatedSince,omitzero"`
 	// Protections are those of cassandra.yaml when the step began.
@@ -90,17 +92,13 @@ func (r *Runner) Poll() time.Duration {
 // Advance takes the step as far as it can go now. It returns true if it changed cassandra.yaml, which the caller must then
 // read again.
 func (r *Runner) Advance(ctx context.Context, v View) (changedFile bool) {
-	s, was := &r.Step, r.Step
+	s, was := &r.Step, r.saved
+
 	// A restart that has begun is finished first, whatever the controllers want by now.
-	if v.Informed && v.Target.GetStep() != s.ID && s.Phase != restarting && s.Phase != restoring {
-		*s = step{}
-		if t := v.Target; t.GetStep() != 0 {
-			*s = step{ID: t.Step, Phase: editing, Want: tlschange.FromProto(t.Settings), Force: t.Force, Copies: r.Site.keptCopies()}
-			if r.inst != nil && r.inst.Settings() != nil {
-				s.Protections = r.inst.Settings().Protections()
-			}
-		}
+	if v.Informed && s.Phase != restarting && s.Phase != restoring {
+		r.followTarget(v)
 	}
+
 	switch s.Phase {
 	case editing, installing, ready:
 		changedFile = r.inst != nil && r.prepare(ctx, v)
@@ -108,9 +106,15 @@ func (r *Runner) Advance(ctx context.Context, v View) (changedFile bool) {
 		changedFile = r.awaitNode(ctx, v)
 	case restoring:
 		changedFile = r.awaitRestored(ctx, v)
+	case failed:
+		r.noteService(v)
 	}
-	if s.ID != was.ID || s.Phase != was.Phase {
+
+	hasMoved := s.ID != was.Step.ID || s.Phase != was.Step.Phase
+	if hasMoved {
 		r.Logger.Info("migration step", "step", s.ID, "phase", s.Phase.String(), "detail", s.Detail)
+	}
+	if hasMoved || r.Failed != was.Failed {
 		_ = r.save() // logged; a restart, the one effect that must not be repeated, saves before it begins
 	}
 	return changedFile
@@ -129,12 +133,18 @@ func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
 		s.Phase, s.Detail, s.Deadline = restarting, "", v.Now.Add(r.Site.Timeout)
 		return false
 	}
+	if s.Process != "" && r.process() != s.Process { // it restarted before the step was ready
+		s.Unchecked = true
+	}
+	r.noteService(v)
+
 	s.Process, s.Before, s.Detail = r.process(), cmp.Or(r.running(), s.Before), ""
 	s.Start = newStart(v.LogFile, s.Process)
 	if v.Stores == "" && tlschange.Same(r.inst.Settings(), s.Want) {
 		v.Stores = r.whyNamesFail(v)
 	}
 
+	needsNoRestart := !s.Force && tlschange.Same(r.running(), s.Want) && v.Up
 	switch weakening := r.whyWeakening(v.Required); {
 	case s.Want != nil && !tlschange.Same(r.inst.Settings(), s.Want):
 		return r.edit(ctx, v)
@@ -147,11 +157,12 @@ func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
 			s.Deadline = v.Now.Add(r.Site.Timeout)
 		}
 		s.Phase, s.Detail = installing, v.Stores
-	case !s.Force && tlschange.Same(r.running(), s.Want) && v.Up:
+	case needsNoRestart && s.Unchecked:
+		r.checkRunning(v.Now)
+	case needsNoRestart:
 		s.Phase = done
 	default:
 		s.Phase, s.Detail = ready, describe(v.Held)
-		r.noteService(v)
 		if r.mayRestart(v) && (v.Check == nil || r.hasNewCheck(v)) {
 			r.restart(ctx, v)
 		}
@@ -223,7 +234,7 @@ func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 		return false
 	default:
 		if why := r.awaitService(v); why != "" {
-			return r.giveUp(ctx, v, why)
+			return r.giveUp(ctx, v, r.withWayOut(v, why))
 		}
 		if s.Phase == done || !s.Service.Working.IsZero() { // the wait for the drivers has its own limit
 			return false
@@ -232,5 +243,8 @@ func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 	if why := r.whyDead(v); why != "" {
 		return r.giveUp(ctx, v, why)
 	}
-	return v.Now.After(s.Deadline) && r.giveUp(ctx, v, fmt.Sprintf("the node was not back within %s: %s", r.Site.Timeout, s.Detail))
+	if !v.Now.After(s.Deadline) {
+		return false
+	}
+	return r.giveUp(ctx, v, r.withWayOut(v, fmt.Sprintf("the node was not back within %s: %s", r.Site.Timeout, s.Detail)))
 }
