@@ -46,7 +46,13 @@ func (n *Node) openMigration() {
 	}
 	n.migration = migration{log: linklog.New(filepath.Join(n.folder.Dir(), "link-encryption.json")),
 		runner: restart.Open(restart.Options{Site: site, Host: n.o.Restarter, Dir: n.folder.Dir(), Logger: n.log, Wake: n.poke,
-			HasInstalled: n.hasInstalled})}
+			HasInstalled: n.hasInstalled, Anchors: n.targetAnchors, Now: n.now})}
+}
+
+func (n *Node) targetAnchors() [][]byte {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.target.GetAnchors()
 }
 
 func (n *Node) hasInstalled(store string) bool {

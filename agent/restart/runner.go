@@ -43,8 +43,11 @@ type Options struct {
 	Logger *slog.Logger
 	// Wake is called when a hook has ended.
 	Wake func()
-	// HasInstalled reports whether this agent has ever written the store of that name. Only Findings needs it.
+	// HasInstalled reports whether this agent has ever written the store of that name. If it is nil, all stores count as its own.
 	HasInstalled func(store string) bool
+	// Anchors returns what the cluster's truststores must hold, as DER. Now is the time for their certificates. Both may be nil.
+	Anchors func() [][]byte
+	Now     func() time.Time
 }
 
 // saved is the content of stateFile.
@@ -76,6 +79,13 @@ type Runner struct {
 
 // Open reads what the previous run saved. Without it, the controllers' step starts again from what the node shows.
 func Open(o Options) *Runner {
+	if o.Anchors == nil {
+		o.Anchors = func() [][]byte { return nil }
+	}
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+
 	r := &Runner{Options: o, keys: readKeys(filepath.Join(o.Dir, keysFile))}
 	data, err := os.ReadFile(filepath.Join(o.Dir, stateFile))
 	if err == nil {

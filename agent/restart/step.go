@@ -140,8 +140,8 @@ func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
 
 	s.Process, s.Before, s.Detail = r.process(), cmp.Or(r.running(), s.Before), ""
 	s.Start = newStart(v.LogFile, s.Process)
-	if v.Stores == "" && tlschange.Same(r.inst.Settings(), s.Want) {
-		v.Stores = r.whyNamesFail(v)
+	if tlschange.Same(r.inst.Settings(), s.Want) {
+		v.Stores = r.whyStoresUnfit(v)
 	}
 
 	needsNoRestart := !s.Force && tlschange.Same(r.running(), s.Want) && v.Up
@@ -170,6 +170,14 @@ func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
 	return false
 }
 
+// whyStoresUnfit says why Cassandra must not start with the stores that cassandra.yaml names, or returns "".
+func (r *Runner) whyStoresUnfit(v View) string {
+	if why := cmp.Or(describe(r.checkNewStores(r.inst)), v.Stores); why != "" {
+		return why
+	}
+	return r.whyNamesFail(v)
+}
+
 func (r *Runner) mayRestart(v View) bool {
 	until := v.Target.GetRestartUntil()
 	isPermitted := until != nil && v.Now.Before(until.AsTime())
@@ -189,6 +197,12 @@ func (r *Runner) edit(ctx context.Context, v View) (changedFile bool) {
 		s.Detail = describe(v.Held)
 		return false
 	}
+
+	if err := r.checkEdit(*s.Want); err != nil {
+		s.Phase, s.Detail = failed, describe(err)
+		return false
+	}
+
 	err := r.writeSettings(ctx, *s.Want)
 	if s.Edited = err == nil; err != nil {
 		s.Phase, s.Detail = failed, describe(err)

@@ -5,8 +5,8 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"os"
+	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
@@ -47,7 +47,7 @@ func (r *Runner) tryPasses(settings tlschange.Settings) trial {
 	}
 	for pass := tlschange.Accept; pass <= tlschange.Require && err == nil; pass++ {
 		if next := settings.After(pass, false); next != settings {
-			data, err = r.Site.edited(data, next, rand.Text())
+			data, err = r.Site.edited(data, next, r.trialPassword())
 		}
 	}
 	if err != nil {
@@ -66,9 +66,8 @@ func (r *Runner) Findings() []*agentv1.Finding {
 	if unwritable := hostcheck.WritableFindings(&cassandra.Instance{Stores: r.trial.newStores}); len(unwritable) > 0 {
 		err = errBlocked(unwritable[0].Message, unwritable[0].Remedy)
 	}
-	if files := r.leftovers(); len(files) > 0 {
-		err = errBlocked("Cassandra would load stores that this agent did not write, such as those of an earlier trial",
-			"move these unused files away: "+strings.Join(files, " "))
+	if r.inst != nil {
+		err = cmp.Or(r.checkForeignFiles(r.trial.newStores, r.inst.Stores, r.Site.ManageYAML), err)
 	}
 	if !fault.HasReason(err, blockerCode) {
 		return nil
@@ -77,27 +76,12 @@ func (r *Runner) Findings() []*agentv1.Finding {
 	return []*agentv1.Finding{cassandra.Finding{Code: blockerCode, Severity: cassandra.Info, Message: f.Message, Remedy: f.Remedy}.Proto()}
 }
 
-// leftovers returns the foreign files at the paths of new stores. The agent would not replace them, and they trust another CA.
-func (r *Runner) leftovers() (files []string) {
-	if r.inst == nil || r.keys != nil { // a secured node gets its own stores back
-		return nil
+// trialPassword returns the password that an edit would give new stores. It creates none, because a trial changes nothing.
+func (r *Runner) trialPassword() string {
+	if saved, err := readFile(filepath.Join(r.Dir, passwordFile)); err == nil {
+		return string(saved)
 	}
-
-	for _, s := range r.trial.newStores {
-		for _, trust := range []tlschange.PeerTrust{tlschange.NoPeerCA, tlschange.OnlyPeerCA} {
-			for _, path := range []string{trust.File(s.KeystorePath), trust.File(s.TruststorePath)} {
-				_, err := os.Stat(path)
-				if err == nil && !r.HasInstalled(cmp.Or(trust.Store(), s.Name)) {
-					files = append(files, path)
-				}
-			}
-		}
-	}
-
-	for _, used := range r.inst.Stores {
-		files = slices.DeleteFunc(files, func(path string) bool { return path == used.KeystorePath || path == used.TruststorePath })
-	}
-	return files
+	return rand.Text()
 }
 
 // Watched returns the paths beside cassandra.yaml whose change may let a failed trial or check of the hook pass.
