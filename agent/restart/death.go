@@ -27,6 +27,7 @@ type start struct {
 	Replaced  string    `json:"replaced,omitempty"`
 	Process   string    `json:"process,omitempty"`
 	GoneSince time.Time `json:"goneSince,omitzero"`
+	Progress  progress  `json:"progress,omitzero"`
 }
 
 func newStart(log, replaced string) start {
@@ -62,7 +63,7 @@ func (r *Runner) whyDead(v View) string {
 	}
 
 	// A hook may leave the start to a supervisor, so a missing process alone proves nothing at first.
-	limit := max(r.Site.Timeout/10, time.Minute)
+	limit := r.stageLimit()
 	switch cause, fatal := r.startError(); {
 	case fatal || s.Process != "":
 		return "Cassandra exited during its start: " + cause

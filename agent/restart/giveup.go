@@ -63,6 +63,7 @@ func (r *Runner) restartRestored(ctx context.Context, v View) {
 func (r *Runner) awaitRestored(ctx context.Context, v View) (changedFile bool) {
 	s := &r.Step
 	runs, err := r.hookResult()
+	r.noteProgress(v)
 
 	switch {
 	case runs:
@@ -71,7 +72,9 @@ func (r *Runner) awaitRestored(ctx context.Context, v View) (changedFile bool) {
 		s.Detail += ", but the restart with it failed too: " + describe(err)
 	case v.Up && tlschange.Same(r.running(), s.Before):
 		s.Detail += ", and Cassandra runs with it"
-	case v.Now.After(s.Deadline):
+	case r.isOverdue(v) && r.isStarting(v):
+		s.Detail += ", and Cassandra is still starting with it"
+	case r.isOverdue(v):
 		s.Detail += ", but Cassandra has not come back with it either"
 	case r.whyDead(v) != "":
 		s.Detail += ", but Cassandra does not start with it either"
@@ -80,7 +83,8 @@ func (r *Runner) awaitRestored(ctx context.Context, v View) (changedFile bool) {
 	}
 
 	s.Phase = failed
-	return !v.Up && r.dropOtherEdits(ctx, v)
+	isDown := !v.Up && !r.isStarting(v)
+	return isDown && r.dropOtherEdits(ctx, v)
 }
 
 // dropOtherEdits starts Cassandra with the whole file from before the step's edit, because a later edit may be what stops it.

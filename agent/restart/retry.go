@@ -35,9 +35,16 @@ func (r *Runner) newStep(v View) step {
 	}
 
 	// A rollback wants other settings. It is the remedy for a broken node, so it must not wait for what the failed step has lost.
-	if last := r.Failed; last != nil && last.hasGoalOf(s) {
-		s.Unchecked, s.Service.baseline = true, last.Service.baseline
+	last := r.Failed
+	if last == nil || !last.hasGoalOf(s) {
+		return s
 	}
+
+	hasFile := s.Want == nil || r.inst != nil && tlschange.Same(r.inst.Settings(), s.Want)
+	if last.LeftAlone && hasFile {
+		s = r.continued(*last, s.ID, v.Now)
+	}
+	s.Unchecked, s.Service.baseline = true, last.Service.baseline
 	return s
 }
 

@@ -110,7 +110,7 @@ func (r *Runner) noteService(v View) {
 
 // awaitService ends the step once the new process does what the previous one did. It returns why to give up, or "".
 func (r *Runner) awaitService(v View) (failure string) {
-	s, limit := &r.Step, max(r.Site.Timeout/10, time.Minute)
+	s, limit := &r.Step, r.stageLimit()
 
 	if s.Service.InRing.IsZero() {
 		// Cassandra opens its CQL port after gossip has settled. A node that stays alone then only fails its clients' queries.

@@ -41,6 +41,10 @@ type step struct {
 	Deadline time.Time `json:"deadline,omitzero"`
 	// Unchecked is true if the node must pass the checks of a restart, also if it already runs with Want.
 	Unchecked bool `json:"unchecked,omitempty"`
+	// HookError is the failure of a hook that has left a starting Cassandra behind.
+	HookError string `json:"hookError,omitempty"`
+	// LeftAlone is true if the step has failed without touching the node. Its retry goes on with the same start.
+	LeftAlone bool `json:"leftAlone,omitempty"`
 	// IsolatedSince is when the new process first listened on all ports without finding its ring.
 	IsolatedSince time.Time `json:"isolatedSince,omitzero"`
 	// Protections are those of cassandra.yaml when the step began.
@@ -119,6 +123,9 @@ func (r *Runner) Advance(ctx context.Context, v View) (changedFile bool) {
 	}
 	return changedFile
 }
+
+// stageLimit limits each short stage of a start: a process appears, it finds its ring, it passes its checks.
+func (r *Runner) stageLimit() time.Duration { return max(r.Site.Timeout/10, time.Minute) }
 
 func (r *Runner) process() string {
 	if r.inst == nil {
@@ -223,15 +230,22 @@ func (r *Runner) restart(ctx context.Context, v View) {
 func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 	s := &r.Step
 	runs, err := r.hookResult()
+	r.noteProgress(v)
 	if !v.Up {
 		s.IsolatedSince, s.Service.InRing, s.Service.Working = time.Time{}, time.Time{}, time.Time{}
 	}
+
+	// A hook that waits for Cassandra fails on a slow start too. That is no reason to stop the start.
+	mayComeUp := func() bool { return r.isStarting(v) || r.mayBeForking(v) }
+	if err != nil {
+		s.HookError = describe(err)
+		_ = r.save() // logged; without it the step ends as if the hook had succeeded
+	}
+	isHookDecisive := err != nil || s.HookError != "" && !v.Up
+
 	switch {
-	case err != nil:
-		if cause, found := r.startError(); found {
-			return r.giveUp(ctx, v, describe(err)+". Cassandra logged: "+cause)
-		}
-		return r.giveUp(ctx, v, describe(err))
+	case isHookDecisive && !mayComeUp():
+		return r.giveUp(ctx, v, r.describeHookError())
 	case runs:
 		s.Detail = "the hook runs"
 		return false
@@ -250,15 +264,37 @@ func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 		if why := r.awaitService(v); why != "" {
 			return r.giveUp(ctx, v, r.withWayOut(v, why))
 		}
-		if s.Phase == done || !s.Service.Working.IsZero() { // the wait for the drivers has its own limit
+		if s.Phase == done && s.HookError != "" {
+			r.leaveAlone(s.HookError + ". Cassandra has come back all the same, so the agent leaves it alone")
+		}
+		if !s.Service.Working.IsZero() || s.Phase != restarting { // the wait for the drivers has its own limit
 			return false
 		}
 	}
+
+	return r.endWait(ctx, v)
+}
+
+func (r *Runner) describeHookError() string {
+	if cause, found := r.startError(); found {
+		return r.Step.HookError + ". Cassandra logged: " + cause
+	}
+	return r.Step.HookError
+}
+
+// endWait ends the wait for a node that is not back, if its Cassandra is dead or its time is over.
+func (r *Runner) endWait(ctx context.Context, v View) (changedFile bool) {
 	if why := r.whyDead(v); why != "" {
 		return r.giveUp(ctx, v, why)
 	}
-	if !v.Now.After(s.Deadline) {
+	if !r.isOverdue(v) {
 		return false
 	}
-	return r.giveUp(ctx, v, r.withWayOut(v, fmt.Sprintf("the node was not back within %s: %s", r.Site.Timeout, s.Detail)))
+
+	if r.isStarting(v) {
+		r.leaveAlone(fmt.Sprintf("Cassandra is still starting after %s, so the agent leaves it alone. Resume when it is up, "+
+			"and raise hooks.timeout in agent.yaml. If it hangs, stop it and resume", r.Site.Timeout))
+		return false
+	}
+	return r.giveUp(ctx, v, r.withWayOut(v, fmt.Sprintf("the node was not back within %s: %s", r.Site.Timeout, r.Step.Detail)))
 }
