@@ -3,11 +3,8 @@
 package restart_test
 
 import (
-	"context"
 	"errors"
-	"io"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,7 +14,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/agent/helper"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -290,12 +286,7 @@ func TestTheHelperDoesOnlyWhatLocalFilesAllow(t *testing.T) {
 	n := newNode(t, head, "")
 	plain := *n.look().Settings()
 	ask := func(site restart.Site, held error, do string, want tlschange.Settings, password string) error {
-		ours, theirs := net.Pipe()
-		defer ours.Close()
-		go restart.Serve(context.Background(), theirs, []restart.Site{site}, func() error { return held })
-		c, err := helper.Over("", func() (io.ReadWriteCloser, error) { return ours, nil })
-		n.must(err)
-		return c.Call(t.Context(), map[string]any{"do": do, "instance": n.Config, "settings": want, "password": password}, &struct{}{})
+		return n.ask(site, held, map[string]any{"do": do, "instance": n.Config, "settings": want, "password": password})
 	}
 	open, bare, first := plain, restart.Site{Config: n.Config}, plain.After(1, false)
 	open.Authenticator = "AllowAllAuthenticator"

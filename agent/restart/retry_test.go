@@ -173,3 +173,44 @@ func TestAStepThatFailedUnderTheEarlierReleaseKeepsItsBaseline(t *testing.T) {
 	n.restartChecked("2", missesItself)
 	n.expectAfterChecks(missesItself, "FAILED", "cannot reach itself")
 }
+
+func TestOnlyTheNextStepInheritsABaseline(t *testing.T) {
+	n := brokenByHand(t)
+	n.resume()
+	n.expectAfterChecks(reachesItself, "DONE", "")
+
+	n.resume()
+	n.expect("DONE", "")
+}
+
+func TestALostSchemaIsNotOwedByAnotherRelease(t *testing.T) {
+	agrees, differs := selfcheck.Result{Name: selfcheck.Schema}, selfcheck.Result{Name: selfcheck.Schema, Failure: "another schema"}
+	n := checkedNode(t, false)
+	n.editByHand()
+	n.restartChecked("2", agrees, reachesItself)
+	n.expectAfterChecks(differs, "FAILED", "another schema")
+
+	n.startCassandra("3")
+	n.process.Version = "5.0.8"
+	n.checked(time.Second, nil, differs)
+	n.resume()
+	n.expect("RESTARTING", "")
+	n.expect("DONE", "")
+}
+
+func TestARetryWaitsForTheDriversThatTheFirstRestartLost(t *testing.T) {
+	failsQuery := selfcheck.Result{Name: selfcheck.Query, Failure: "queries fail"}
+	n := checkedNode(t, false)
+	n.view.Alone = false
+	n.editByHand()
+	n.checked(time.Second, map[string]int{"10.0.0.9 (gocql)": 2}, answersQuery)
+	n.expect("READY", "")
+
+	n.startCassandra("2")
+	n.expectAfterChecks(failsQuery, "FAILED", "queries fail")
+	n.resume()
+	n.expect("RESTARTING", "")
+
+	n.checked(time.Second, map[string]int{}, answersQuery)
+	n.expect("RESTARTING", "clients to reconnect: 10.0.0.9 (gocql)")
+}

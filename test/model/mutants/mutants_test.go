@@ -26,6 +26,8 @@ const repository = "../../.."
 // mutant is a gate of the code that is taken out: once, in one file.
 type mutant struct{ file, old, new string }
 
+var allMutants = slices.Concat(mutants, restartMutants)
+
 var mutantOnly = os.Getenv("CSM_TEST_MUTANTS") // "all", or a part of a file's path; with ":3-9", only these of the file's
 
 // wanted reports whether the k-th mutant of its file is to be run.
@@ -46,7 +48,7 @@ func wanted(t *testing.T, file string, k int) bool {
 
 // make test runs this, so that a change to a gate updates its mutant too.
 func TestMutatedTextsExist(t *testing.T) {
-	for _, m := range mutants {
+	for _, m := range allMutants {
 		if _, err := m.source(); err != nil {
 			t.Error(err)
 		}
@@ -61,7 +63,7 @@ func TestMutants(t *testing.T) {
 	}
 	suites := map[string]*suite{}
 	number := map[string]int{}
-	for _, m := range mutants {
+	for _, m := range allMutants {
 		k := number[m.file]
 		number[m.file]++
 		if !wanted(t, m.file, k) {
