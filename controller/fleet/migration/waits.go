@@ -19,7 +19,7 @@ var (
 
 // operatorSteps lists the reasons that are a planned part of a migration, and that only a person ends.
 var operatorSteps = []string{"edit-by-hand", "restart-by-hand", PasswordsNeeded, "clients-unknown", "plaintext-client", "tls-client",
-	"role-without-rights", "default-role-in-use", "would-weaken", applyPatch}
+	"role-without-rights", "default-role-in-use", "would-weaken", applyPatch, "client-unproved", "client-avoids-canary", "jmx-client"}
 
 // Waits reports the migrations that wait for a person. The status already reports those that have halted.
 func (m Migrations) Waits(ctx context.Context) (out []health.Condition, err error) {

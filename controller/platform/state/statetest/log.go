@@ -37,6 +37,8 @@ type Log struct {
 	index uint64
 	rude  []error
 	lost  error
+	// applied is called after each entry, if it is not nil.
+	applied func(*raft.Log)
 }
 
 var _ state.Log = (*Log)(nil)
@@ -201,7 +203,11 @@ func (l *Log) Propose(ctx context.Context, p state.Proposal) (state.Result, erro
 		return state.Result{}, err
 	}
 	l.index++
-	out, ok := l.Store.Apply(&raft.Log{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data}).(*clusterv1.Outcome)
+	entry := &raft.Log{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data}
+	out, ok := l.Store.Apply(entry).(*clusterv1.Outcome)
+	if l.applied != nil {
+		l.applied(entry)
+	}
 	if !ok {
 		return state.Result{}, fmt.Errorf("entry %d was answered with no outcome", l.index)
 	}

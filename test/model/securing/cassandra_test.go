@@ -1,0 +1,220 @@
+//go:build unix
+
+package securing
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// startTurns is how many turns Cassandra is down in a restart.
+const startTurns = 2
+
+// A host is a machine or a pod with a Cassandra and its agent.
+type host struct {
+	name, datacenter, rack string
+	// number gives the host its address and its host ID.
+	number byte
+	dir    string
+	agent  *agent
+
+	// running is nil while Cassandra is down. startedWith is the cassandra.yaml that it last started with.
+	running     *tlschange.Settings
+	startedWith string
+	process     cassandra.Process
+	starts      int
+	// downSince is the turn in which Cassandra last stopped. startIn counts the turns until a restart ends.
+	downSince, startIn int
+	// restart describes the restart that CSM has asked for, until the node is back.
+	restart *restartOrder
+
+	// origin is what the host must run after a rollback, and firstYAML the file that it was installed with.
+	origin    tlschange.Settings
+	firstYAML string
+	// edits are the lines that the operator has added to cassandra.yaml.
+	edits []string
+	// hookFails makes the next hook stop Cassandra and fail. startsBroken makes the next restart lose a self-check.
+	hookFails, startsBroken, isBroken bool
+	// brokenWith are the settings of that restart. Each start with them is broken, until the operator corrects the cause.
+	brokenWith *tlschange.Settings
+	// isLost is true once the machine is gone for good, and hasLeft once its ring has forgotten it.
+	isLost, hasLeft bool
+	isRepairing     bool
+}
+
+// A restartOrder is what was true when CSM asked for a restart.
+type restartOrder struct {
+	turn   int
+	before tlschange.Settings
+}
+
+func (h *host) address() string { return fmt.Sprint("10.0.1.", h.number) }
+
+func (h *host) config() string { return filepath.Join(h.dir, "cassandra.yaml") }
+
+func (h *host) readOptions() cassandra.Options {
+	return cassandra.Options{Roots: []string{filepath.Join(h.dir, "tls")}, Proc: filepath.Join(h.dir, "tls"), WorkDir: h.dir}
+}
+
+// stockYAML returns a cassandra.yaml without TLS.
+func stockYAML(authenticator string) string {
+	return "cluster_name: ring\nlisten_address: ADDRESS\nrpc_address: ADDRESS\nauthenticator: " + authenticator + "\n"
+}
+
+// template returns the file that Cassandra started with, without the host's own address and folder.
+func (h *host) template() string {
+	return strings.NewReplacer(h.dir, "FOLDER", h.address()+"\n", "ADDRESS\n").Replace(h.startedWith)
+}
+
+func (w *world) newHost(name, datacenter, rack, template string) *host {
+	w.numbered++
+	h := &host{name: name, datacenter: datacenter, rack: rack, number: w.numbered, dir: filepath.Join(w.dir, fmt.Sprint("host", w.numbered))}
+
+	w.must(os.MkdirAll(filepath.Join(h.dir, "tls"), 0o700))
+	w.must(os.WriteFile(filepath.Join(h.dir, "hook"), []byte("#!/bin/sh\n"), 0o700))
+	w.must(os.WriteFile(filepath.Join(h.dir, tlschange.EnvFile), nil, 0o600))
+	w.writeYAML(h, strings.NewReplacer("FOLDER", h.dir, "ADDRESS", h.address()).Replace(template))
+
+	h.firstYAML = w.readYAML(h)
+	w.hosts = append(w.hosts, h)
+	return h
+}
+
+func (w *world) readYAML(h *host) string {
+	data, err := os.ReadFile(h.config())
+	w.must(err)
+	return string(data)
+}
+
+func (w *world) writeYAML(h *host, text string) {
+	w.must(os.WriteFile(h.config(), []byte(text), 0o600))
+	w.noteWrite(h)
+}
+
+// noteWrite dates the host's files by the fake clock, because the agent compares them with the start of Cassandra.
+func (w *world) noteWrite(h *host) {
+	for _, name := range []string{h.config(), filepath.Join(h.dir, tlschange.EnvFile)} {
+		w.must(os.Chtimes(name, w.now(), w.now()))
+	}
+	if h.agent != nil {
+		h.agent.file = nil
+	}
+}
+
+func (w *world) parseYAML(h *host) *cassandra.Instance {
+	inst, _, err := h.readOptions().Read(h.config())
+	w.must(err)
+	return inst
+}
+
+func (w *world) stop(h *host) {
+	h.running, h.process, h.isRepairing = nil, cassandra.Process{}, false
+	h.downSince = w.turns
+	if h.agent != nil {
+		h.agent.file = nil
+	}
+}
+
+// start starts Cassandra with its file. It stays down if the file names stores that do not exist.
+func (w *world) start(h *host) {
+	settings := w.parseYAML(h).Settings()
+	if usesTLS(*settings) && !h.agent.hasStore() {
+		return
+	}
+
+	if h.startsBroken && h.restart != nil {
+		h.startsBroken, h.brokenWith = false, settings
+	}
+	h.isBroken = h.brokenWith != nil && *settings == *h.brokenWith
+
+	h.starts++
+	h.running, h.startedWith = settings, w.readYAML(h)
+	h.process = cassandra.Process{ID: fmt.Sprint(h.starts), Started: w.now().Add(-50 * time.Millisecond)}
+	if h.agent != nil {
+		h.agent.file = nil
+	}
+
+	w.logf("%s starts with %s", h.name, describe(*settings))
+	w.judgeStart(h)
+	h.restart = nil
+}
+
+// beginRestart stops Cassandra because CSM has asked for it, at the turn asked.
+func (w *world) beginRestart(h *host, asked int) {
+	if h.running != nil {
+		w.judgeRestart(h)
+		h.restart = &restartOrder{turn: asked, before: *h.running}
+	}
+
+	w.stop(h)
+	h.startIn = startTurns
+}
+
+// runCassandra lets a restart take its course.
+func (w *world) runCassandra(h *host) {
+	if h.startIn == 0 || h.isLost {
+		return
+	}
+	if h.startIn--; h.startIn > 0 {
+		return
+	}
+
+	if h.hookFails && h.agent.hookRuns() {
+		h.hookFails = false
+		h.agent.endHook(fmt.Errorf("the hook of %s failed", h.name))
+		return
+	}
+
+	w.start(h)
+	if h.running == nil && !h.agent.hookRuns() { // a supervisor tries again
+		h.startIn = startTurns
+	}
+	h.agent.endHook(nil)
+}
+
+func usesTLS(s tlschange.Settings) bool {
+	return s.Internode.Mode != "none" || s.Internode.Optional || s.Client.Enabled
+}
+
+// canDial says what Cassandra does when one node opens a link to another.
+func canDial(from, to tlschange.Internode) bool {
+	if from.Mode != "all" {
+		return to.Mode != "all" || to.Optional
+	}
+
+	acceptsTLS := to.Mode == "all" || to.Optional
+	sharesCA := from.Peers <= to.Peers+1 && to.Peers <= from.Peers+1
+	return acceptsTLS && sharesCA
+}
+
+func canLink(a, b *host) bool {
+	if a.running == nil || b.running == nil {
+		return false
+	}
+	return a == b || canDial(a.running.Internode, b.running.Internode) && canDial(b.running.Internode, a.running.Internode)
+}
+
+// members returns the hosts that the ring counts, also those that are down.
+func (w *world) members() []*host {
+	return slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return h.hasLeft || h.starts == 0 })
+}
+
+func (w *world) membersOf(datacenter string) []*host {
+	return slices.DeleteFunc(w.members(), func(h *host) bool { return h.datacenter != datacenter })
+}
+
+func (w *world) runningHosts() []*host {
+	return slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return h.running == nil })
+}
+
+func describe(s tlschange.Settings) string {
+	return fmt.Sprintf("internode %s (optional %t, peers %d), CQL TLS %t (optional %t), %s, reads at %s", s.Internode.Mode,
+		s.Internode.Optional, s.Internode.Peers, s.Client.Enabled, s.Client.Optional, s.Authenticator, s.AuthReads)
+}

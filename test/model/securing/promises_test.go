@@ -1,0 +1,195 @@
+//go:build unix
+
+package securing
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/internal/authreads"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// This file judges the simulated nodes. Of CSM it reads only what the operator was told.
+
+// judgeRing checks what must be true in each turn.
+func (w *world) judgeRing() {
+	running := w.runningHosts()
+	for i, a := range running {
+		for _, b := range running[:i] {
+			if !canLink(a, b) {
+				w.failf("%s and %s run, and cannot link", a.name, b.name)
+			}
+		}
+	}
+
+	admin := w.roles[w.logins.Superuser.Role]
+	holdsAdmin := admin.canLogIn && admin.password == w.logins.Superuser.Password
+	if !holdsAdmin && !w.roles[tlschange.DefaultRole].canLogIn {
+		w.failf("the operator has no superuser that can log in")
+	}
+
+	for _, h := range w.hosts {
+		for _, line := range h.edits {
+			if !strings.Contains(w.readYAML(h), line) {
+				w.failf("cassandra.yaml of %s has lost the operator's line %q", h.name, line)
+			}
+		}
+	}
+}
+
+// judgeRestart checks a restart that CSM has asked for, just before the node stops.
+func (w *world) judgeRestart(h *host) {
+	if h.isBroken { // the agent brings it back
+		return
+	}
+
+	switch {
+	case w.isFrozen && h.agent.stream != "":
+		w.failf("%s restarts during a freeze", h.name)
+	case w.status.State == migration.Paused && h.agent.stream != "":
+		w.failf("%s restarts while the run is paused", h.name)
+	case !w.wasInWindow():
+		w.failf("%s restarts outside the windows", h.name)
+	}
+
+	peers := w.membersOf(h.datacenter)
+	if len(peers) < 3 && !w.acceptsOutage {
+		w.failf("%s restarts in a data centre of %d, and the plan has named no outage", h.name, len(peers))
+	}
+
+	for _, other := range peers {
+		sharesRack := w.operator.spec.ByRack && other.rack == h.rack
+		isKnown := other.restart != nil || other.downSince < h.agent.permitted-startTurns
+		if other.running == nil && isKnown && !sharesRack {
+			w.failf("%s restarts while %s is down", h.name, other.name)
+		}
+		if other.isBroken {
+			w.failf("%s restarts while %s is broken", h.name, other.name)
+		}
+	}
+}
+
+// wasInWindow allows for the minute that a permission lasts.
+func (w *world) wasInWindow() bool {
+	windows := w.operator.spec.Windows
+	if w.status.Goal != w.operator.spec.Goal {
+		return true
+	}
+	return rollout.IsInWindow(windows, w.now()) || rollout.IsInWindow(windows, w.now().Add(-2*time.Minute))
+}
+
+// judgeStart checks that a restart of CSM's has cut off no client that CSM knew when it asked for that restart.
+func (w *world) judgeStart(h *host) {
+	if h.restart == nil {
+		return
+	}
+
+	for _, c := range w.clients {
+		isKnown := c.knownSince != 0 && c.knownSince <= h.restart.turn
+		isCutOff := w.serves(c, h.restart.before) && !w.serves(c, *h.running)
+		if isKnown && isCutOff && !c.isGivenUp && !w.isCanaryFor(h, c) {
+			w.failf("%s has cut off the client %s", h.name, c.address())
+		}
+	}
+}
+
+// isCanaryFor reports whether a node is the only one of its data centre that asks the client for a login, and another one serves it.
+func (w *world) isCanaryFor(h *host, c *client) bool {
+	open := *h.running
+	open.Authenticator, open.Access.Authorizer = tlschange.NoLogins, tlschange.NoPermissions
+	if !w.serves(c, open) {
+		return false
+	}
+
+	others := slices.DeleteFunc(w.membersOf(h.datacenter), func(x *host) bool { return x == h || x.running == nil })
+	hasLogins := func(x *host) bool { return x.running.HasLogins() }
+	return len(others) > 0 && !slices.ContainsFunc(others, hasLogins) || len(others) == 0 && len(w.membersOf(h.datacenter)) > 1
+}
+
+// judgeRetirement is called just before the role cassandra loses its login.
+func (w *world) judgeRetirement() {
+	for _, c := range w.clients {
+		if c.role == tlschange.DefaultRole && c.knownSince != 0 && !c.isGivenUp {
+			w.failf("the retirement cuts off the client %s", c.address())
+		}
+	}
+}
+
+// judgeDone checks each node when CSM says that the goal is reached.
+func (w *world) judgeDone() {
+	goal := w.operator.spec.Goal
+	for _, h := range w.members() {
+		if h.isLost || h.running == nil && h.restart == nil { // it has failed by itself
+			continue
+		}
+		if h.running == nil || h.isBroken {
+			w.failf("the run is done, but %s does not work", h.name)
+		}
+
+		lacks := h.running.Lacks(w.promised())
+		switch {
+		case len(lacks) > 0:
+			w.failf("the run is done, but %s lacks %v", h.name, lacks)
+		case goal == migration.Logins && h.running.Authenticator != tlschange.Certificates:
+			w.failf("the run is done, but %s has %s", h.name, h.running.Authenticator)
+		case goal == migration.Restart && h.starts < 2 && h.number <= w.size():
+			w.failf("the run is done, but %s has not restarted", h.name)
+		case w.isStageDone(migration.StageLocalLogins) && len(w.membersOf(h.datacenter)) == 2 && h.running.AuthReads != authreads.OneReplica:
+			w.failf("the stage local-logins is done, but %s reads roles at %s", h.name, h.running.AuthReads)
+		}
+	}
+
+	if goal == migration.Secure && (w.roles[tlschange.DefaultRole].canLogIn || !w.isReplicated) {
+		w.failf("the run is done, but system_auth has %+v, replicated: %t", w.roles, w.isReplicated)
+	}
+}
+
+func (w *world) isStageDone(name string) bool {
+	return w.status.Secure != nil &&
+		slices.ContainsFunc(w.status.Secure.Stages, func(s migration.SecureStage) bool { return s.Name == name && s.State == "done" })
+}
+
+// promised returns the protections of the goal, and those of each stage that the status calls done.
+func (w *world) promised() []string {
+	goal := w.operator.spec.Goal
+	if goal == migration.Restart {
+		return nil
+	}
+
+	names := []string{tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.ClientTLS, tlschange.ClientCertificates}
+	if goal == migration.Secure {
+		names = append(names, tlschange.LoginsRequired, tlschange.PermissionsChecked, tlschange.AuditLogOn)
+	}
+	return append(names, slices.DeleteFunc([]string{tlschange.NodesOnly, tlschange.JMXClosed, tlschange.PostQuantum},
+		func(name string) bool { return !w.isStageDone(name) })...)
+}
+
+// judgeRolledBack checks that each node runs, and would start, as it did before the first run.
+func (w *world) judgeRolledBack() {
+	for _, h := range w.members() {
+		if h.isLost {
+			continue
+		}
+
+		file := *w.parseYAML(h).Settings()
+		if !tlschange.Same(&file, &h.origin) || h.running != nil && !tlschange.Same(h.running, &h.origin) {
+			w.failf("all runs are rolled back, but %s has %+v and runs %+v, want %+v", h.name, file, h.running, h.origin)
+		}
+	}
+}
+
+// judgeWait ends a run that waits for longer than any of its planned waits.
+func (w *world) judgeWait() {
+	limit := 3*w.operator.spec.Quiet + 2*time.Hour
+	if len(w.operator.spec.Windows) > 0 {
+		limit += 48 * time.Hour
+	}
+
+	if w.now().Sub(w.since) > limit {
+		w.failf("nothing has happened for %s, although the operator has followed each remedy", limit)
+	}
+}

@@ -1,0 +1,190 @@
+//go:build unix
+
+package securing
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
+)
+
+var (
+	every = flag.Int("every", 0, "try one in so many cases of the sweep; 1 tries all")
+	walks = flag.Int("walks", 0, "the number of seeded walks")
+)
+
+// A run is a ring, and what its operator wants.
+type run struct {
+	name string
+	// sizes has the number of nodes in each data centre.
+	sizes []int
+	spec  migration.Spec
+	// hasLogins means that the ring asks for passwords from the start.
+	hasLogins bool
+	// byHand means that the operator edits the files and restarts the nodes.
+	byHand, inPods bool
+	// schema is the last one in force, if the upgrade is not finalized.
+	schema int
+	// cost is how much longer than others the run takes. The sweep tries that many times fewer cases, unless it tries all.
+	cost int
+}
+
+func (r run) size() (nodes byte) {
+	for _, size := range r.sizes {
+		nodes += byte(size)
+	}
+	return nodes
+}
+
+// shortQuiet is longer than a wait may last without a condition.
+const shortQuiet = 30 * time.Minute
+
+func goal(name string, windows ...string) migration.Spec {
+	return migration.Spec{Goal: name, Quiet: shortQuiet, Windows: windows}
+}
+
+var runs = []run{
+	{name: "one", sizes: []int{1}, spec: goal(migration.Secure)},
+	{name: "two", sizes: []int{2}, spec: goal(migration.Secure)},
+	{name: "three", sizes: []int{3}, spec: goal(migration.Secure)},
+	{name: "six-in-two-datacenters", sizes: []int{3, 3}, spec: goal(migration.Secure), cost: 4},
+	{name: "small-datacenters", sizes: []int{2, 1}, spec: goal(migration.Secure), hasLogins: true},
+	{name: "pods", sizes: []int{3}, spec: goal(migration.Secure), inPods: true},
+	{name: "by-hand", sizes: []int{2}, spec: goal(migration.Secure), byHand: true},
+	{name: "windows", sizes: []int{2}, spec: goal(migration.Secure, "01:00-01:20"), hasLogins: true},
+	{name: "default-waits", sizes: []int{2}, spec: migration.Spec{Goal: migration.Secure, Quiet: 24 * time.Hour}, cost: 8},
+	{name: "mutual-tls", sizes: []int{3}, spec: goal(migration.MutualTLS, "01:00-01:20")},
+	{name: "logins", sizes: []int{2}, spec: goal(migration.Logins), hasLogins: true},
+	{name: "restart-by-rack", sizes: []int{6}, spec: migration.Spec{Goal: migration.Restart, ByRack: true}},
+	{name: "unfinalized", sizes: []int{2}, spec: goal(migration.Secure), schema: schemaOfRelease1},
+}
+
+// schemaOfRelease1 is the last schema of release 1.0.0.
+const schemaOfRelease1 = 10030
+
+// mishapsOf returns the mishaps of a run. Until an upgrade is finalized the rules of 1.0.0 hold, and those survive only some.
+func mishapsOf(r run) []mishap {
+	if r.schema == 0 {
+		return mishaps
+	}
+
+	survived := []string{"pause", "rollback", "failed-hook", "killed-agent", "new-leader", "freeze", "renewal", "edit", "second-command"}
+	return append(slices.DeleteFunc(slices.Clone(mishaps), func(m mishap) bool { return !slices.Contains(survived, m.name) }), finalize)
+}
+
+// listSteps plays a run without a mishap, and returns its situations.
+func listSteps(t *testing.T, r run) (steps []string) {
+	w := newWorld(t, startController(t, r.schema), r)
+	w.play(func() { steps = append(steps, w.situation) })
+
+	t.Logf("%d steps in %d turns", len(steps), w.turns)
+	return steps
+}
+
+// chosen returns a flag's value, or else the default of the tier.
+func chosen(flag, quick, full int) int {
+	switch {
+	case flag != 0:
+		return flag
+	case tier.IsFull():
+		return full
+	}
+	return quick
+}
+
+func TestEveryMishapAtEveryStep(t *testing.T) {
+	for _, r := range runs {
+		t.Run(r.name, func(t *testing.T) {
+			t.Parallel()
+			steps := listSteps(t, r)
+
+			for _, m := range mishapsOf(r) {
+				t.Run(m.name, func(t *testing.T) {
+					t.Parallel()
+					sweep(t, r, m, steps)
+				})
+			}
+		})
+	}
+}
+
+// sample returns the steps that the tier tries, and always the same ones.
+func sample(steps []string, r run, m mishap) []string {
+	stride := chosen(*every, 1, 1)
+	if *every != 1 && !m.repeats {
+		stride *= max(r.cost, 1)
+	}
+
+	offset := len(m.name) + len(r.name)
+	return slices.DeleteFunc(slices.Clone(steps), func(step string) bool { return (slices.Index(steps, step)+offset)%stride != 0 })
+}
+
+// sweep plays the run again until the mishap has struck at each of the steps. A play that fails does not end the others.
+func sweep(t *testing.T, r run, m mishap, all []string) {
+	var csm *resttest.World
+	steps := sample(all, r, m)
+
+	for len(steps) > 0 {
+		if csm == nil || m.name == finalize.name {
+			csm = startController(t, r.schema)
+		}
+
+		first := steps[0]
+		hasPassed := t.Run(fmt.Sprint("step-", slices.Index(all, first)), func(t *testing.T) {
+			w, struck := newWorld(t, csm, r), false
+			w.play(func() {
+				mayStrike := !struck || m.repeats && len(w.events) == 0
+				if at := slices.Index(steps, w.situation); at >= 0 && mayStrike {
+					steps, struck = slices.Delete(steps, at, at+1), true
+					w.strike(m)
+				}
+			})
+
+			if slices.Contains(steps, first) {
+				t.Fatalf("the run has not come to the step %q again", first)
+			}
+		})
+
+		steps = slices.DeleteFunc(steps, func(step string) bool { return step == first })
+		if !hasPassed {
+			csm = nil
+		}
+	}
+}
+
+// A walk has up to maxMishaps, one in about stepsPerMishap steps.
+const maxMishaps, stepsPerMishap = 5, 8
+
+func walkedRuns() []run {
+	return slices.DeleteFunc(slices.Clone(runs), func(r run) bool { return r.cost > 4 })
+}
+
+func TestSeededWalksCombineMishaps(t *testing.T) {
+	for seed := range chosen(*walks, 3, 400) {
+		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
+			t.Parallel()
+			r := walkedRuns()[seed%len(walkedRuns())]
+
+			newWorld(t, startController(t, r.schema), r).walk(rand.New(rand.NewPCG(uint64(seed), 0)), mishapsOf(r))
+		})
+	}
+}
+
+func (w *world) walk(random *rand.Rand, all []mishap) {
+	w.logf("the run %s", w.name)
+	left := maxMishaps
+
+	w.play(func() {
+		if left > 0 && w.hasLeader && random.IntN(stepsPerMishap) == 0 {
+			left--
+			w.strike(all[random.IntN(len(all))])
+		}
+	})
+}
