@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -18,11 +17,6 @@ const (
 	restartPermitTTL = time.Minute
 	// restartPermitSlack is extra time for the report of an agent that began its restart at the last moment.
 	restartPermitSlack = 30 * time.Second
-	// minHealthPause is the shortest pause between two health requests. The pause grows to ring.HealthRequestInterval while the migration
-	// makes no progress.
-	minHealthPause = time.Second
-	// healthValidFor is how long the answers to a health request stay valid.
-	healthValidFor = 2 * ring.HealthRequestInterval
 )
 
 // advance takes every step that the facts allow, and returns what the run then waits for. It changes only r. So readers
@@ -31,49 +25,64 @@ func (r *run) advance(f facts) []Reason {
 	if r.Ended != 0 {
 		return nil
 	}
-	r.Asleep, r.isInQuietPeriod = false, false
+	if f.judgesEachRestart && (len(f.nodes) == 0 || len(r.members) == 0) {
+		r.setState(Aborted, "the last node was removed or replaced; plan again when a node has joined", f.now)
+		return nil
+	}
+
+	r.Asleep = false
 	r.followMembership(f)
 	r.noteReports(f)
-	busy := r.restartReasons(f)
-	switch {
+	r.followSize(f)
+
+	switch busy := r.restartReasons(f); {
 	case r.State == Paused:
-		return append([]Reason{{Code: Paused, Message: "paused: " + r.Note, Remedy: "`csm migration resume`"}}, busy...)
+		return append([]Reason{{Code: Paused, Message: "paused: " + r.Note, Remedy: "`csm migration resume`", NeedsPerson: true}}, busy...)
 	case r.State == Halted:
-		return append([]Reason{{Code: Halted, Message: "halted: " + r.Note,
+		return append([]Reason{{Code: Halted, Message: "halted: " + r.Note, NeedsPerson: true,
 			Remedy: "correct the cause, then `csm migration resume`; or `csm migration rollback`"}}, busy...)
 	case len(busy) > 0:
 		return busy
 	case r.passInProgress():
 		return r.restartNext(f)
 	}
+	return r.leavePass(f)
+}
+
+// leavePass takes the steps between two passes, and after the last.
+func (r *run) leavePass(f facts) []Reason {
 	if r.Watching { // the gates after a pass need new answers from all nodes
 		r.stopWatching()
 		r.requestHealth(f)
 	}
 	if r.Turning && f.checksPeers {
-		r.Level = r.observedLevel(f)
+		r.Level = max(r.Level, r.highestLevel(f, runningSettings, fileSettings))
 	}
+
 	if r.rolesDue() {
 		waits := []Reason{r.passwordsNeeded("to write the roles")}
-		if r.isOutsideWindow(f) {
+		if f.isOutsideWindow() {
 			return waits
 		}
 		return r.refreshHealth(f, waits)
 	}
+
 	next, more := r.nextLevel()
 	if !more {
-		if len(f.withoutAgent) > 0 && !r.Back {
-			return r.refreshHealth(f, f.withoutAgent)
-		}
-		if waits := r.finishSecuring(f); len(waits) > 0 {
-			return r.refreshHealth(f, waits)
-		}
-		r.setState(map[bool]string{false: Done, true: RolledBack}[r.Back], "", f.now)
-		return nil
+		return r.finish(f)
 	}
-	if waits := r.gateReasons(f, next); len(waits) > 0 {
-		return r.refreshInWindow(f, waits)
+
+	if r.Spec.Goal != Restart {
+		s := r.stepTo(f, next)
+		if s.needsHandshakes() && !r.Handshake {
+			r.Handshake = true
+			r.requestHealth(f)
+		}
+		if waits := s.try(); len(waits) > 0 {
+			return s.refreshInWindow(waits)
+		}
 	}
+
 	r.beginPass(f, next)
 	return r.advance(f)
 }
@@ -81,23 +90,6 @@ func (r *run) advance(f facts) []Reason {
 // passInProgress reports whether a node has yet to reach the current level.
 func (r *run) passInProgress() bool {
 	return !r.Turning && slices.ContainsFunc(r.members, func(m *member) bool { return !m.Done })
-}
-
-// followMembership drops nodes that were removed and adds those that have joined. A new node gets the Origin of the
-// first member, so that it ends with the ring's settings both forwards and after a rollback.
-func (r *run) followMembership(f facts) {
-	var members []*member
-	for i := range f.nodes {
-		n := &f.nodes[i]
-		m := r.member(n.Node)
-		if m == nil && len(r.members) > 0 {
-			m = &member{node: n.Node, Origin: r.members[0].Origin, Done: r.Spec.Goal == Restart}
-		}
-		if m != nil {
-			members = append(members, m)
-		}
-	}
-	r.members = members
 }
 
 // phaseOf returns the phase that the agent reports for the member's current step.
@@ -149,11 +141,11 @@ func isRestarting(n *move.Standing) bool {
 func (r *run) restartReasons(f facts) (out []Reason) {
 	for _, m := range r.members {
 		if n := f.node(m.node); m.Until != 0 || isRestarting(n) {
-			detail := n.Migration.GetDetail()
+			detail, remedy := n.Migration.GetDetail(), ""
 			if !n.Connected {
-				detail = "its agent is not connected"
+				detail, remedy = "its agent is not connected", agentAwayRemedy
 			}
-			out = append(out, Reason{Code: "restarting", Node: m.node,
+			out = append(out, Reason{Code: "restarting", Node: m.node, Remedy: remedy,
 				Message: strings.TrimSuffix(resource.Last(m.node)+" restarts: "+detail, ": ")})
 		}
 	}
@@ -163,44 +155,14 @@ func (r *run) restartReasons(f facts) (out []Reason) {
 // beginPass begins the pass that takes the nodes to level.
 func (r *run) beginPass(f facts, level int) {
 	r.Level, r.Turning, r.Handshake, r.Progress = level, false, false, f.now.UnixMilli()
+	if f.judgesEachRestart {
+		r.Excused = r.Allowed
+	}
 	r.Watched, r.Listed, r.Allowed = 0, 0, nil
+
 	for _, m := range r.members {
 		n, want := f.node(m.node), r.settingsAt(m, level)
 		m.Step, m.Force = 0, want == nil
 		m.Done = tlschange.Same(fileSettings(n), want) && tlschange.Same(runningSettings(n), want)
 	}
 }
-
-// requestHealth requests a health check of the ring.
-func (r *run) requestHealth(f facts) { r.Look, r.Asked = f.index, f.now.UnixMilli() }
-
-// hasRecentRequest reports whether the run has a health request that is younger than healthValidFor.
-func (r *run) hasRecentRequest(f facts) bool {
-	return r.Look != 0 && f.now.Sub(time.UnixMilli(r.Asked)) < healthValidFor
-}
-
-// unrelatedToHealth lists the reasons that a new health check cannot resolve. Requesting one would only delay the next restart.
-var unrelatedToHealth = []string{"preparing", "edit-by-hand", "restart-by-hand", "other-moves", "other-unproved", "window", "frozen",
-	PasswordsNeeded, applyPatch, podsRestart}
-
-// refreshHealth requests a new health check if the last one is old, or if it is answered and a new one may resolve a reason. It
-// requests none while a node may be restarting. It returns reasons unchanged.
-func (r *run) refreshHealth(f facts, reasons []Reason) []Reason {
-	if slices.ContainsFunc(r.members, func(m *member) bool { return m.Until != 0 }) {
-		return reasons
-	}
-	if r.isRequestDue(f, reasons, r.Asked, f.healthInterval(), f.allAnswered(r.Look)) {
-		r.requestHealth(f)
-	}
-	return reasons
-}
-
-// isRequestDue reports whether the health request of the time asked must be repeated.
-func (r *run) isRequestDue(f facts, reasons []Reason, asked int64, interval time.Duration, isAnswered bool) bool {
-	age := f.now.Sub(time.UnixMilli(asked))
-	pause := max(f.now.Sub(time.UnixMilli(r.Progress))/8, minHealthPause)
-	helps := slices.ContainsFunc(reasons, func(x Reason) bool { return !slices.Contains(unrelatedToHealth, x.Code) })
-	return age >= interval || helps && age >= pause && isAnswered
-}
-
-var checkingReason = Reason{Code: "checking", Message: "waiting for the agents to check the ring"}

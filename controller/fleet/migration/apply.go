@@ -35,16 +35,20 @@ var Events = []events.Type{started, controlled, advanced, restarted, rolesSet}
 const maxAllowed = 1024
 
 func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.MigrationReply, error) {
-	s := specOf(c.Spec)
-	r, p, err := planFromState(a.Context(), a.Querier(), s, a.Now)
-	switch {
-	case err != nil:
+	s, d := specOf(c.Spec), &draft{}
+	if err := d.readForApply(a.Context(), a.Querier(), s, a.Now); err != nil {
 		return nil, err
-	case len(p.Blockers) > 0:
-		return nil, errBlocked(p.Blockers[0])
-	case len(p.Passes) == 0 && r.Secure == nil:
+	}
+
+	d.resolve(s)
+	r, passes := d.run, d.passes()
+
+	switch {
+	case len(d.blockers) > 0:
+		return nil, errBlocked(d.blockers[0])
+	case len(passes) == 0 && r.Secure == nil:
 		return nil, fault.New(fault.Refused, "nothing-to-do", "%s has already reached the goal %s", resource.Short(s.Cluster), s.Goal)
-	case p.Hash != hex.EncodeToString(c.PlanHash):
+	case d.hash(passes) != hex.EncodeToString(c.PlanHash):
 		return nil, fault.New(fault.Stale, "plan-stale", "the nodes or their settings have changed since the plan").
 			Do("check it again with `csm migration plan`")
 	}
@@ -55,7 +59,7 @@ func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.Migrati
 	r.Creator, r.Reason, r.Created, r.Progress = a.Envelope.GetActor(), a.Envelope.GetReason(), a.Now.UnixMilli(), a.Now.UnixMilli()
 	r.setState(Running, "", a.Now)
 	a.Touch(state.Created, r.name)
-	event := started.On(r.name).With("goal", s.Goal).With("planHash", p.Hash)
+	event := started.On(r.name).With("goal", s.Goal).With("planHash", hex.EncodeToString(c.PlanHash))
 	if r.Secure != nil {
 		event = event.With("skipped", strings.Join(r.Secure.Skipped, " "))
 	}
@@ -120,6 +124,10 @@ func (r *run) errWrongState(verb, why string) error {
 
 // applyVerb applies an operator's command.
 func (r *run) applyVerb(f facts, c *clusterv1.SetMigration) error {
+	if f.judgesEachRestart && len(f.nodes) == 0 { // the run keeps its members for the way back
+		return r.errWrongState(c.Verb, "the cluster has no node")
+	}
+
 	r.followMembership(f)
 	switch {
 	case c.Verb == Back && r.Spec.Goal == Restart:
@@ -159,7 +167,7 @@ func (r *run) beginRollback(f facts) {
 }
 
 func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
-	if r.State == Running && len(c.AllowClients)+len(c.Restart) == 0 {
+	if r.State == Running && len(c.AllowClients)+len(c.Restart) == 0 && !r.acceptOutages(f) {
 		return r.errWrongState(c.Verb, "it is running")
 	}
 	if r.Turning && len(c.Restart) > 0 {
@@ -184,6 +192,8 @@ func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
 		}
 		if m.Done {
 			m.Done, m.Force, m.Step = false, true, 0
+		} else if f.judgesEachRestart && !f.isPod(m.node) { // its restart in this pass serves
+			m.Force = true
 		}
 	}
 	r.retryFailed(f)
@@ -222,13 +232,7 @@ func networkOf(client string) (string, error) {
 
 // advanceAndStore calls change unless it is nil, advances the run, records audit events and stores the result.
 func (r *run) advanceAndStore(a *state.Apply, change func(facts) error) (*clusterv1.MigrationReply, error) {
-	var f facts
-	var err error
-	if change == nil || r.Spec.Goal == Restart {
-		f, err = r.readFactsToAdvance(a.Context(), a.Querier(), a.Now)
-	} else {
-		f, err = readFacts(a.Context(), a.Querier(), r.Spec, a.Now)
-	}
+	f, err := readFacts(a.Context(), a.Querier(), r.Spec, a.Now)
 	if err != nil {
 		return nil, err
 	}
@@ -243,7 +247,9 @@ func (r *run) advanceAndStore(a *state.Apply, change func(facts) error) (*cluste
 	for _, m := range r.members {
 		leave[m.node] = m.Until
 	}
-	r.advance(f)
+	if r.advance(f); *f.clientsErr != nil {
+		return nil, *f.clientsErr
+	}
 	if after := r.auditValues(); after["state"] != before["state"] || after["level"] != before["level"] {
 		a.Record(advanced.On(r.name).Changed(before, after))
 	}
@@ -275,7 +281,7 @@ func (r *run) auditValues() events.Values {
 // forgetUnusedStores stops tracking the stores of plaintext nodes. They are never renewed, so they would raise alerts.
 func forgetUnusedStores(a *state.Apply, f facts) error {
 	for i := range f.nodes {
-		if s := fileSettings(&f.nodes[i]); s != nil && !s.Internode.AcceptsTLS() && !s.Client.AcceptsTLS() {
+		if isPlaintext(fileSettings(&f.nodes[i])) {
 			if err := move.ForgetStores(a, f.nodes[i].Node); err != nil {
 				return err
 			}

@@ -8,77 +8,34 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// anonymous is the user of every client on a node without logins, whether or not the client has a password.
-const anonymous = "anonymous"
+// planCanary gives each data centre one quiet period: while its first node asks for logins, or before its only node does.
+func (s step) planCanary(w *watch) {
+	next := s.node(s.subjects[0].node)
+	w.before = resource.Last(next.Node) + " asks for logins"
+	if !s.addsLogins() {
+		return
+	}
 
-func isLoggedIn(c ring.Client) bool { return c.User != "" && c.User != anonymous }
-
-// restrictsAccess reports whether the current pass turns on logins or permissions.
-func (r *run) restrictsAccess() bool {
-	s := r.Secure
-	return s != nil && !r.Back && r.Level == tlschange.Require && (s.runs(StageLogins) || s.runs(StagePermissions))
+	d := s.datacenterOf(s.facts, next)
+	w.datacenter, w.hasCanary = next.Datacenter, len(d.canaries) > 0
+	if (w.hasCanary || len(d.open) == 1) && !slices.Contains(s.Secure.Cleared, w.datacenter) {
+		w.period = s.Spec.Quiet
+	}
 }
 
-// accessReasons returns why the next member must not get logins or permissions yet.
-func (r *run) accessReasons(f facts, next *member) []Reason {
-	if !r.restrictsAccess() || slices.Contains(r.Allowed, allClients) {
+// clientsWithoutCanary names the clients that have not shown a password where a canary could see it.
+func (s step) clientsWithoutCanary() []Reason {
+	if !s.addsLogins() {
 		return nil
 	}
-	s, n := r.Secure, f.node(next.node)
-	out, period := r.rolesWithoutRights(f), time.Duration(0)
-	if s.runs(StageLogins) && !next.Origin.HasLogins() {
-		d := r.datacenterOf(f, n)
-		out = append(out, d.unprovedClients(r.blockingClients(f))...)
-		if len(d.canaries) > 0 && !slices.Contains(s.Canaries, n.Datacenter) {
-			s.Canaries, r.Watched, r.Listed = append(s.Canaries, n.Datacenter), 0, 0
-		}
-		if (len(d.canaries) > 0 || len(d.open) == 1) && !slices.Contains(s.Cleared, n.Datacenter) {
-			period = r.Spec.Quiet
-		}
-	}
-	if period == 0 && r.needsNoNewLists(f) {
-		return append(out, blindNodes(f, true)...)
-	}
-	watching := r.watchAllClients(f, period, resource.Last(n.Node)+" asks for logins")
-	if len(watching) == 0 && period > 0 {
-		s.Cleared = append(s.Cleared, n.Datacenter)
-	}
-	return append(out, watching...)
-}
 
-// watchAllClients also waits for the newest lists, because recentClients counts from the time of their request.
-func (r *run) watchAllClients(f facts, period time.Duration, before string) []Reason {
-	waits := r.watchClients(f, true, period, before)
-	if len(waits) == 0 && !(r.hasRecentRequest(f) && f.allAnswered(r.Look)) {
-		return []Reason{checkingReason}
+	since, clients := time.UnixMilli(s.Asked).Add(-s.Spec.Quiet), s.recentClients(s.clients(), s.Allowed)
+	for i, c := range clients {
+		clients[i].Sights = slices.DeleteFunc(slices.Clone(c.Sights), func(x ring.ClientSight) bool { return x.Last.Before(since) })
 	}
-	return waits
-}
-
-// blockingClients returns the recent clients that the operator has not allowed, each with only its recent sights.
-func (r *run) blockingClients(f facts) (out []ring.Client) {
-	since := time.UnixMilli(r.Asked).Add(-r.Spec.Quiet)
-	for _, c := range r.recentClients(f) {
-		if !r.allowsClient(c.Address) {
-			c.Sights = slices.DeleteFunc(slices.Clone(c.Sights), func(s ring.ClientSight) bool { return s.Last.Before(since) })
-			out = append(out, c)
-		}
-	}
-	return out
-}
-
-// rolesWithoutRights names the clients whose role was created after the grants were written.
-func (r *run) rolesWithoutRights(f facts) (out []Reason) {
-	for _, c := range r.blockingClients(f) {
-		if r.Secure.runs(StagePermissions) && isLoggedIn(c) && !slices.Contains(r.Secure.Covered, c.User) {
-			out = append(out, clientReason(c, "role-without-rights", "has a new role, which may have no permissions",
-				"run "+r.secureCommand()+" again, which grants them"))
-		}
-	}
-	return out
+	return s.datacenterOf(s.facts, s.node(s.subjects[0].node)).unprovedClients(clients)
 }
 
 // A datacenter is the unit in which client lists are compared, because a driver connects to all nodes of its own one only.
@@ -133,7 +90,6 @@ func (d datacenter) programs(clients []ring.Client) (out []*program) {
 // unprovedClients names each client that may lose its access. A client without a valid password shows no error while any node
 // is open: it only stays away from the canary.
 func (d datacenter) unprovedClients(clients []ring.Client) (out []Reason) {
-	const remedy = "give it a role and a password (--app), and restart it"
 	for _, p := range d.programs(clients) {
 		open, loggedIn := 0, 0
 		for _, count := range p.open {
@@ -147,15 +103,15 @@ func (d datacenter) unprovedClients(clients []ring.Client) (out []Reason) {
 		case len(d.canaries) == 0:
 			if loggedIn == 0 && usesNext && len(p.open) == 1 {
 				out = append(out, clientReason(p.Client, "client-unproved",
-					"uses only "+resource.Last(d.next)+", so no canary can show that it has a password", remedy+"; then allow it"))
+					"uses only "+resource.Last(d.next)+", so no canary can show that it has a password", givePassword+"; then allow it"))
 			}
 		case loggedIn == 0:
 			out = append(out, clientReason(p.Client, "client-avoids-canary",
-				"avoids "+resource.Last(d.canaries[0])+", which asks for a login", remedy))
+				"avoids "+resource.Last(d.canaries[0])+", which asks for a login", givePassword))
 		case open > loggedIn*(len(p.open)+1): // each session has the same pool on every node, and one control connection
 			out = append(out, clientReason(p.Client, "client-avoids-canary",
 				fmt.Sprintf("has %d connections without a login and only %d to %s, so a second program at that address may have no password",
-					open, loggedIn, resource.Last(d.canaries[0])), remedy))
+					open, loggedIn, resource.Last(d.canaries[0])), givePassword))
 		}
 	}
 	return out

@@ -11,23 +11,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-var protectionsOfStage = map[string][]string{
-	StageReplication: {tlschange.RoleReplicas},
-	StageEncryption:  {tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.ClientTLS, tlschange.ClientCertificates},
-	StageLogins:      {tlschange.LoginsRequired},
-	StagePermissions: {tlschange.PermissionsChecked},
-	StageAudit:       {tlschange.AuditLogOn},
-	StageRetire:      {tlschange.NoDefaultPassword},
-}
-
 // promised returns the protections that the cluster has at the end of a run with the goal Secure.
 func (r *run) promised() (names []string) {
-	for _, x := range stages {
-		if r.Secure != nil && !r.Secure.skips(x.name) && !slices.Contains(r.Spec.Skip, x.name) {
-			names = append(names, protectionsOfStage[x.name]...)
+	for i := range stages {
+		if x := &stages[i]; r.has(x) && !slices.Contains(r.Spec.Skip, x.name) {
+			names = append(names, x.protections...)
 		}
 	}
-	return protection.Effective(append(names, r.Spec.Doors...))
+	return protection.Effective(names)
 }
 
 // milestones are the points of a run at which the required protections change.
@@ -68,17 +59,12 @@ func (r *run) undone() (names []string) {
 	for _, m := range r.members {
 		names = append(names, m.Origin.Lacks(tlschange.SettingProtections)...)
 	}
-	for _, stage := range []string{StageReplication, StageRetire} {
-		if r.Secure != nil && r.Secure.runs(stage) {
-			names = append(names, protectionsOfStage[stage]...)
+	for i := range stages {
+		if x := &stages[i]; x.set == nil && r.adds(x) {
+			names = append(names, x.protections...)
 		}
 	}
 	return names
-}
-
-// endedRuns reads the ended runs of a cluster, newest first. It leaves out those of a deleted cluster of the same name.
-func endedRuns(ctx context.Context, q state.Querier, cluster string) ([]*run, error) {
-	return readRuns(ctx, q, `cluster = ?1 AND end_ms >= (SELECT created_ms FROM clusters WHERE name = ?1)`, cluster)
 }
 
 // undeclaredClusters selects the clusters that were secured before protection.Schema.
@@ -114,7 +100,7 @@ func applyInherit(a *state.Apply, c *clusterv1.InheritProtections) (*clusterv1.M
 		return &clusterv1.MigrationReply{}, err
 	}
 
-	runs, err := endedRuns(a.Context(), a.Querier(), c.Cluster)
+	runs, err := readHistory(a.Context(), a.Querier(), c.Cluster)
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ func (r *run) explainEarlyPatch(f facts, waits []Reason) []Reason {
 
 	furthest := slices.Max(leads) - 1
 	undo := podconfig.PatchFile(later[min(slices.Min(leads), furthest)], !r.Back)
-	early := Reason{Code: "patch-early",
+	early := Reason{Code: "patch-early", NeedsPerson: true,
 		Message: fmt.Sprintf("%s came too early; apply %s", podconfig.PatchFile(later[furthest], r.Back), undo),
 		Remedy:  "let all pods restart with it before any other patch"}
 

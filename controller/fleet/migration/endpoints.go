@@ -28,12 +28,36 @@ func findHostNames(nodes []reportedNode) []hostnames.Missing {
 	return hostnames.Find(hosts)
 }
 
+// whyNoEndpoints says why peers could see a node under an address or a name that its certificate lacks, or returns "".
+func (d *draft) whyNoEndpoints() string {
+	isAdded := slices.Contains(d.Spec.Add, StageEndpoints)
+	if !isAdded && slices.ContainsFunc(d.members, func(m *member) bool { return d.isPod(m.node) }) {
+		return "each new pod has another address, so it could start only while a controller answers; to accept that, give --add endpoints"
+	}
+
+	mayTry := isAdded && !d.usesTLSLinks() // the handshakes before pass 2 show whether translated addresses work
+	for _, n := range d.reported {
+		id := resource.Last(n.name)
+		switch {
+		case n.BroadcastAddress != n.ListenAddress && !mayTry:
+			return id + " broadcasts another address than its listen_address, as behind address translation; to try it, give --add endpoints"
+		case len(n.LinkSources) == 0 && len(d.reported) > 1:
+			return "the agent of " + id + " has seen no link yet; repeat the command in a minute"
+		}
+
+		for _, source := range n.LinkSources {
+			if !slices.Contains(n.names.IPs, source) {
+				return id + " dials from " + source + ", which is not among its names; see `csm node set-names --help`"
+			}
+		}
+	}
+	return d.whyNamesFail(isAdded)
+}
+
 // whyNamesFail says why Cassandra could verify a host name that no certificate has, or returns "". The operator's --add
 // stands in for what CSM does not know.
-func (c doorChoice) whyNamesFail() string {
-	isAdded := slices.Contains(c.plain.Spec.Add, StageEndpoints)
-
-	for _, n := range c.nodes {
+func (d *draft) whyNamesFail(isAdded bool) string {
+	for _, n := range d.reported {
 		switch reported, id := n.host().Reported(), resource.Last(n.name); {
 		case isAdded:
 		case reported == nil:
@@ -43,7 +67,7 @@ func (c doorChoice) whyNamesFail() string {
 		}
 	}
 
-	for _, m := range c.hostNames {
+	for _, m := range d.hostNames {
 		switch {
 		case !m.Dialled:
 		case m.Refusal != "":
@@ -57,19 +81,19 @@ func (c doorChoice) whyNamesFail() string {
 }
 
 // addedHostNames returns the names that `csm cluster secure` adds after the operator has confirmed them.
-func (c doorChoice) addedHostNames(s Spec) (out []AddedHostNames) {
-	if !needsHostNames(s, c.nodes) {
+func (d *draft) addedHostNames() (out []AddedHostNames) {
+	if d.isLive() || !d.needsHostNames() {
 		return nil
 	}
 
 	byNode := map[string][]string{}
-	for _, m := range c.hostNames {
-		if m.Refusal == "" && (m.Confirmed || slices.Contains(s.Add, StageEndpoints)) {
+	for _, m := range d.hostNames {
+		if m.Refusal == "" && (m.Confirmed || slices.Contains(d.Spec.Add, StageEndpoints)) {
 			byNode[m.Node.Name] = append(byNode[m.Node.Name], m.Name)
 		}
 	}
 
-	for _, n := range c.nodes {
+	for _, n := range d.reported {
 		if names := byNode[n.name]; len(names) > 0 {
 			out = append(out, AddedHostNames{n.name, names})
 		}
@@ -78,12 +102,13 @@ func (c doorChoice) addedHostNames(s Spec) (out []AddedHostNames) {
 }
 
 // needsHostNames reports whether a run makes a node verify endpoints, or gives one that does so a new internode store.
-func needsHostNames(s Spec, nodes []reportedNode) bool {
+func (d *draft) needsHostNames() bool {
+	s := d.Spec
 	if !s.VerifyEndpoints && !slices.Contains(s.Doors, StageEndpoints) {
 		return false
 	}
 
-	return slices.ContainsFunc(nodes, func(n reportedNode) bool {
+	return slices.ContainsFunc(d.reported, func(n reportedNode) bool {
 		file := n.Migration.GetFile()
 		getsPeerCA := slices.Contains(s.Doors, tlschange.NodesOnly) && tlschange.PeerTrust(file.GetPeerTrust()) != tlschange.OnlyPeerCA
 		return !file.GetVerifyEndpoints() || getsPeerCA
@@ -91,52 +116,51 @@ func needsHostNames(s Spec, nodes []reportedNode) bool {
 }
 
 // missingHostNames blocks each node whose certificate would lack a name that Cassandra verifies.
-func missingHostNames(s Spec, nodes []reportedNode) (out []Reason) {
-	if !needsHostNames(s, nodes) {
+func (d *draft) missingHostNames() (out []Reason) {
+	if !d.needsHostNames() {
 		return nil
 	}
 
 	byNode := map[string][]string{}
-	for _, m := range findHostNames(nodes) {
+	for _, m := range findHostNames(d.reported) {
 		switch {
 		case !m.Dialled:
 		case m.Refusal != "":
-			out = append(out, Reason{Code: "node-problem", Node: m.Node.Name, Remedy: m.Remedy(),
-				Message: resource.Last(m.Node.Name) + ": Cassandra would verify a host name that CSM does not certify: " + m.Refusal})
+			out = append(out, nodeBlocker(m.Node.Name, "node-problem", "Cassandra would verify a host name that CSM does not certify: "+m.Refusal, m.Remedy()))
 		default:
 			byNode[m.Node.Name] = append(byNode[m.Node.Name], m.Name)
 		}
 	}
 
-	for _, n := range nodes {
+	for _, n := range d.reported {
 		names := byNode[n.name]
 		if len(names) == 0 {
 			continue
 		}
 
-		command := "csm cluster keep-names " + resource.Last(s.Cluster)
+		command := "csm cluster keep-names " + resource.Last(d.Spec.Cluster)
 		if n.GetInternode().GetEnabled() && !n.GetInternode().GetEndpointVerification() { // readiness does not list them then
 			command = n.host().Command(nodenames.Names{DNS: names})
 		}
-		out = append(out, Reason{Code: "host-names-required", Node: n.name, Remedy: "run `" + command + "`",
-			Message: resource.Last(n.name) + ": its certificate would lack host names that Cassandra verifies: " + strings.Join(names, ", ")})
+		message := "its certificate would lack host names that Cassandra verifies: " + strings.Join(names, ", ")
+		out = append(out, nodeBlocker(n.name, "host-names-required", message, "run `"+command+"`"))
 	}
 	return out
 }
 
-// endpointsWarning says why a run leaves the stage out, unless the operator has skipped it.
-func (c doorChoice) endpointsWarning(s Spec) []string {
-	obstacle, isConsidered := c.obstacles[StageEndpoints]
-	if !isConsidered || slices.Contains(s.Doors, StageEndpoints) || slices.Contains(c.skip, StageEndpoints) {
-		return nil
-	}
+// endpointsAreFree reports whether the stage comes with the first certificates. It needs a handshake before any link depends on it.
+func (d *draft) endpointsAreFree() bool {
+	return !d.usesTLSLinks() && slices.Contains(d.chosen, tlschange.NodesOnly)
+}
 
-	const leftOut = "the stage endpoints is left out: "
-	switch isDefault := c.isDefault(StageEndpoints, s.Doors); {
-	case isDefault && obstacle != "":
-		return []string{leftOut + obstacle}
-	case !isDefault && c.plain.usesTLSLinks():
-		return []string{leftOut + "the nodes already use TLS, so it runs only with --add endpoints"}
+// whyEndpointsLeftOut returns "" if the run has the stage, or if the operator has skipped it.
+func (d *draft) whyEndpointsLeftOut() string {
+	switch {
+	case !d.hasChosen || slices.Contains(d.chosen, StageEndpoints) || slices.Contains(d.skip, StageEndpoints):
+	case d.endpointsAreFree():
+		return d.whyNoEndpoints()
+	case d.usesTLSLinks():
+		return "the nodes already use TLS, so it runs only with --add endpoints"
 	}
-	return nil
+	return ""
 }

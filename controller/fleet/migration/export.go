@@ -10,6 +10,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/authreads"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -37,59 +39,62 @@ var shipped = tlschange.Settings{Internode: tlschange.Internode{Mode: "none", Cl
 
 // SecuredSettings returns the required settings. Before and during securing, it returns those after the last pass.
 func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (SecuredSettings, error) {
-	spec := Spec{Cluster: cluster, Goal: Secure}
-	if err := m.checkUpgraded(spec); err != nil {
-		return SecuredSettings{}, err
-	}
-
-	spec, _, err := m.withDoors(ctx, spec)
+	d, err := m.readDraft(ctx, Spec{Cluster: cluster, Goal: Secure})
 	if err != nil {
 		return SecuredSettings{}, err
 	}
 
-	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (out SecuredSettings, err error) {
-		r, _, err := planFromState(ctx, q, spec, m.Clock.Now())
-		if err != nil {
-			return out, err
-		}
-		f, err := readFactsWithoutClients(ctx, q, spec, m.Clock.Now())
-		if err != nil {
-			return out, err
-		}
-		earlier, err := endedRuns(ctx, q, cluster)
-		if err != nil {
-			return out, err
-		}
-		retentions, err := readOwnRetentions(ctx, q, cluster)
-		if err != nil {
-			return out, err
-		}
-		ownAuditLog := slices.ContainsFunc(append(earlier, r), func(x *run) bool { return x.Secure != nil && x.Secure.runs(StageAudit) })
+	isUnderWay := d.isLive() && d.Secure != nil && !d.Back && !d.Secure.Finishing
+	out := SecuredSettings{InForce: len(d.required) > 0 && !isUnderWay, Nodes: []NodeSettings{}}
+	out.NeedsPasses = out.InForce && d.needsPasses()
 
-		underWay := r.name != "" && r.Secure != nil && !r.Back && !r.Secure.Finishing
-		out = SecuredSettings{InForce: len(f.required) > 0 && !underWay, Nodes: []NodeSettings{}}
-		out.NeedsPasses = out.InForce && f.needsPasses()
-		for i := range f.nodes {
-			n := &f.nodes[i]
-			want := cmp.Or(runningSettings(n), fileSettings(n), &shipped).Raised(f.required, f.model)
-			if underWay {
-				want = r.Secure.settingsAt(want, tlschange.Require)
-			} else if !out.InForce {
-				want = new(securing).settingsAt(want, tlschange.Require)
+	// The operator's own audit log keeps its categories.
+	hasOurAuditLog := slices.ContainsFunc(append(d.history, d.run), func(x *run) bool { return x.Secure != nil && x.Secure.runs(StageAudit) })
+	target := d.run
+	if !isUnderWay {
+		target = &run{Spec: d.Spec, Secure: &securing{}}
+	}
+
+	err = m.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		for i := range d.nodes {
+			n := &d.nodes[i]
+			want := cmp.Or(runningSettings(n), fileSettings(n), &shipped).Raised(d.required, d.facts.model)
+			if !out.InForce {
+				want = target.withStages(want, cmp.Or(d.member(n.Node), &member{}), tlschange.Require)
 			}
-			if !out.InForce && r.Secure != nil {
-				want = r.member(n.Node).withLocalLogins(r.withDoors(want, tlschange.Require), tlschange.Require)
-			}
-			want = f.inheritAuthReads(n.Node, want)
 
 			stores, err := readStores(ctx, q, n.Node)
 			if err != nil {
-				return out, err
+				return err
 			}
-			keys := changesOn(n, allKeys(want, pathsOf(n).StoreFolder, stores, ownAuditLog))
-			out.Nodes = append(out.Nodes, NodeSettings{n.Node, retentions.withDailyFiles(n.Node, keys)})
+			keys := allKeys(d.inheritAuthReads(n.Node, want), pathsOf(n).StoreFolder, stores, hasOurAuditLog)
+			out.Nodes = append(out.Nodes, NodeSettings{n.Node, d.withDailyFiles(n, changesOn(n, keys))})
 		}
-		return out, nil
+		return nil
+	})
+	return out, err
+}
+
+// withDailyFiles adds the key that an agent writes when it turns the audit log on. A template without it would shorten the retention.
+func (d *draft) withDailyFiles(n *move.Standing, keys []tlschange.KeyChange) []tlschange.KeyChange {
+	last := slices.IndexFunc(keys, func(k tlschange.KeyChange) bool {
+		return k.Section == tlschange.AuditSection && k.Key == "included_categories" // only a log that CSM turns on has it
+	})
+	if last < 0 || d.hasOwnRetention(n) {
+		return keys
+	}
+	return slices.Insert(keys, last+1, tlschange.DailyAuditFiles)
+}
+
+// hasOwnRetention reports whether a node's audit log has another retention than the one that CSM gives.
+func (d *draft) hasOwnRetention(n *move.Standing) bool {
+	if doors := n.Migration.GetDoors(); doors != nil && doors.OwnAuditRetention != nil {
+		return *doors.OwnAuditRetention
+	}
+
+	at := slices.IndexFunc(d.reported, func(x reportedNode) bool { return x.name == n.Node })
+	return at >= 0 && slices.ContainsFunc(d.reported[at].Findings, func(f *agentv1.Finding) bool {
+		return f.Code == "audit-retention" && !older.KeepsDailyAuditFiles(f.Message)
 	})
 }
 

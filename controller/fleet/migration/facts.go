@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
@@ -15,7 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -25,106 +25,60 @@ type Reason = rollout.Reason
 
 // facts holds all inputs of a decision other than the run itself.
 type facts struct {
+	rules
 	now time.Time
 	// index is the log index, which identifies the steps and the health request that this decision creates. Outside Apply
 	// it is higher than any real index.
 	index uint64
 	// nodes are the nodes with an agent, sorted by name.
 	nodes []move.Standing
-	// withoutAgent has a reason for each ring member without an agent. rolloutGates has the reasons from the gates that
-	// migrations share with rollouts.
-	withoutAgent, rolloutGates []Reason
+	// withoutAgent has a reason for each ring member without an agent, and window one if no window is open. rolloutGates has
+	// those of the other gates that migrations share with rollouts.
+	withoutAgent, window, rolloutGates []Reason
 	// frozen describes the freeze of each frozen node.
-	frozen  map[string]string
-	health  ring.RingHealth
-	clients ring.SeenClients
+	frozen map[string]string
+	health ring.RingHealth
+	// clients reads them at its first call, because each node has hundreds. A decision is void if that has set clientsErr.
+	clients    func() ring.SeenClients
+	clientsErr *error
 	// names maps addresses to short node names.
 	names map[string]string
 	// width is how many nodes of a rack may restart at once. If the replica placement limits it to 1, whyNarrow says why.
 	width     int
 	whyNarrow string
-	// checksPeers is true once schemaPeerGates is in force.
-	checksPeers bool
-	// keepsProtections is true once protection.Schema is in force. required and model are those of the cluster.
-	keepsProtections bool
-	required         []string
-	model            tlschange.Settings
-	// isForgotten is true if only the agents know some of them, after a restore.
-	isForgotten bool
-	// seesAuthReads is true once schemaLocalLogins is in force. datacenterSizes has the size of each node's data centre.
-	seesAuthReads   bool
+	// datacenterSizes has the size of each node's data centre.
 	datacenterSizes map[string]int
-	// sparesRing is true once ring.SchemaChanges is in force.
-	sparesRing bool
-	// patchesPods is true once schemaPatches is in force.
-	patchesPods bool
+	// cluster has the protections that the nodes show. required are those that it must keep, with the values of model.
+	cluster  protection.Cluster
+	required []string
+	model    settings
 }
 
+// readFacts returns facts that are valid for as long as q is.
 func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
-	if f, err = readFactsWithoutClients(ctx, q, s, now); err == nil {
-		f.clients, err = ring.Clients(ctx, q, s.Cluster)
-	}
-	return f, err
-}
+	f = facts{now: now, index: math.MaxUint64, width: 1, frozen: map[string]string{}, clientsErr: new(error)}
+	f.clients = sync.OnceValue(func() (seen ring.SeenClients) {
+		seen, *f.clientsErr = ring.Clients(ctx, q, s.Cluster)
+		return seen
+	})
 
-// readFactsToAdvance leaves out the clients if advance cannot reach a gate that needs them. Each node has hundreds.
-func (r *run) readFactsToAdvance(ctx context.Context, q state.Querier, now time.Time) (facts, error) {
-	f, err := readFactsWithoutClients(ctx, q, r.Spec, now)
-	if err == nil && r.mayWeighClients(f) {
-		f.clients, err = ring.Clients(ctx, q, r.Spec.Cluster)
-	}
-	return f, err
-}
-
-// readFactsToShow is like readFactsToAdvance, but always has the plaintext clients.
-func (r *run) readFactsToShow(ctx context.Context, q state.Querier, now time.Time) (facts, error) {
-	f, err := r.readFactsToAdvance(ctx, q, now)
-	if err == nil && !r.mayWeighClients(f) {
-		f.clients, err = ring.PlaintextClients(ctx, q, r.Spec.Cluster)
-	}
-	return f, err
-}
-
-func (r *run) mayWeighClients(f facts) bool {
-	staysInPass := func(m *member) bool {
-		n := f.node(m.node)
-		if m.Done || n == nil {
-			return false
-		}
-
-		hasRestarted := phaseOf(m, n) == agentv1.StepPhase_STEP_PHASE_DONE || r.hasNewPod(f, m)
-		return !hasRestarted
-	}
-
-	if r.Spec.Goal == Restart {
-		return false
-	}
-	mayBeginPass := r.Turning || !slices.ContainsFunc(r.members, staysInPass)
-	return mayBeginPass || r.restrictsAccess()
-}
-
-func readFactsWithoutClients(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
-	f = facts{now: now, index: math.MaxUint64, width: 1, frozen: map[string]string{}}
-	if f.checksPeers, err = state.InForce(ctx, q, schemaPeerGates); err != nil {
+	if f.rules, err = readRules(ctx, q); err != nil {
 		return f, err
 	}
-	if f.sparesRing, err = state.InForce(ctx, q, ring.SchemaChanges); err != nil {
+	if f.cluster, err = protection.ReadCluster(ctx, q, s.Cluster, now); err != nil {
 		return f, err
 	}
-	if f.patchesPods, err = state.InForce(ctx, q, schemaPatches); err != nil {
-		return f, err
+	if f.keepsProtections {
+		f.required, f.model = f.cluster.Required(), f.cluster.Model()
 	}
-	if err := f.readProtections(ctx, q, s.Cluster); err != nil {
-		return f, err
-	}
+
 	if f.nodes, err = move.Standings(ctx, q, s.Cluster, now); err != nil {
 		return f, err
 	}
 	f.nodes = slices.DeleteFunc(f.nodes, func(n move.Standing) bool { return n.Incarnation == 0 || n.Agent == record.Revoked })
 	f.datacenterSizes = protection.DatacenterSizes(f.nodes)
-	if err := f.hideAuthReads(ctx, q); err != nil {
-		return f, err
-	}
+	f.hideAuthReads()
+
 	if err := f.readGates(ctx, q, s); err != nil {
 		return f, err
 	}
@@ -138,17 +92,6 @@ func readFactsWithoutClients(ctx context.Context, q state.Querier, s Spec, now t
 	placement, err := ring.PlacementOf(ctx, q, s.Cluster)
 	f.width, f.whyNarrow = rotation.RackWidth(f.nodes, placement)
 	return f, err
-}
-
-func (f *facts) readProtections(ctx context.Context, q state.Querier, cluster string) (err error) {
-	if f.keepsProtections, err = state.InForce(ctx, q, protection.Schema); !f.keepsProtections {
-		return err
-	}
-
-	c, err := protection.ReadCluster(ctx, q, cluster, f.now)
-	f.required, f.model = c.Required(), c.Model()
-	f.isForgotten = len(f.required) > len(c.Declared.Required)
-	return err
 }
 
 func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err error) {
@@ -171,6 +114,10 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 			r.Remedy = "start it; if it is gone for good, run `nodetool removenode` and `csm node remove`"
 		}
 	}
+	if len(f.rolloutGates) > 0 && isWindow(f.rolloutGates[0]) {
+		f.window, f.rolloutGates = f.rolloutGates[:1:1], f.rolloutGates[1:]
+	}
+
 	freezes, err := freeze.ListAt(ctx, q, f.now)
 	for _, n := range f.nodes {
 		if z := freezes.On(n.Node); z != nil {
@@ -237,24 +184,4 @@ func fileSettings(n *move.Standing) *tlschange.Settings {
 
 func runningSettings(n *move.Standing) *tlschange.Settings {
 	return tlschange.FromProto(n.Migration.GetRunning())
-}
-
-// unfitReasons returns why a node cannot take a step now.
-func unfitReasons(n *move.Standing) []Reason {
-	r := Reason{Code: "agent", Node: n.Node, Message: rollout.WhyUnable(*n), Remedy: "see `csm node get " + resource.Short(n.Node) + "`"}
-	switch {
-	case r.Message != "" && n.Mode != "manage":
-		r.Remedy = "run `csm-agent mode manage` on the node"
-	case r.Message != "":
-	case n.Migration == nil:
-		r.Message, r.Remedy = "its agent is too old, or cannot read cassandra.yaml", "upgrade the agent; "+r.Remedy
-	case n.Migration.Problem != "":
-		r.Code, r.Message, r.Remedy = "node-problem", n.Migration.Problem, ""
-	case !n.Running:
-		r.Code, r.Message, r.Remedy = "not-running", "Cassandra is not running", "start it, or take it out with `csm node remove`"
-	default:
-		return nil
-	}
-	r.Message = resource.Last(n.Node) + ": " + r.Message
-	return []Reason{r}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -18,21 +17,38 @@ var attemptTitles = map[string]string{
 	tlschange.TryDefaultPassword: "the default password of cassandra",
 }
 
-// finishSecuring takes the steps after the last restart, and returns what they wait for.
-func (r *run) finishSecuring(f facts) []Reason {
-	s := r.Secure
-	if s == nil || r.Back {
+// finish takes the steps after the last restart, and returns what they wait for.
+func (r *run) finish(f facts) []Reason {
+	if r.Back {
+		r.setState(RolledBack, "", f.now)
 		return nil
 	}
+
+	waits := f.withoutAgent
+	if len(waits) == 0 && r.Secure != nil {
+		waits = r.finishSecuring(f)
+	}
+	if len(waits) > 0 {
+		return r.refreshHealth(f, waits)
+	}
+
+	r.setState(Done, "", f.now)
+	return nil
+}
+
+func (r *run) finishSecuring(f facts) []Reason {
+	s := r.Secure
 	if !s.Finishing {
 		s.Finishing, r.Allowed, r.Watched, r.Listed = true, nil, 0, 0
 	}
+
 	if s.RolesWritten && !s.skips(StageLogins) && !s.RolesFinished {
-		if waits := r.defaultRoleUsers(f); len(waits) > 0 {
+		if waits := r.stepOf(f, beforeRetire, nil).try(); len(waits) > 0 {
 			return waits
 		}
 		return []Reason{r.passwordsNeeded("to check that you can log in as a superuser")}
 	}
+
 	if !s.Proving {
 		s.Proving, r.Progress = true, f.now.UnixMilli()
 		r.requestHealth(f)
@@ -40,43 +56,17 @@ func (r *run) finishSecuring(f facts) []Reason {
 	return r.missingRefusals(f)
 }
 
-// defaultRoleUsers returns why the role cassandra must not be retired yet.
-func (r *run) defaultRoleUsers(f facts) (out []Reason) {
-	// If the role has come back, its sessions may be an intruder's, and must not hold the door open.
-	if !r.Secure.runs(StageRetire) || slices.Contains(r.Allowed, allClients) || r.Secure.RetiresAgain {
-		return nil
-	}
-	const code = "default-role-in-use"
-	for _, c := range r.blockingClients(f) {
-		if c.User == tlschange.DefaultRole {
-			out = append(out, clientReason(c, code, "logs in with the role that is to be retired", "give it a role of its own (--app)"))
-		}
-	}
-	period := time.Duration(0) // where a canary was watched, it has shown the clients' roles
-	for _, n := range f.nodes {
-		if n.Migration.GetLinks().GetUsesDefaultRole() {
-			out = append(out, Reason{Code: code, Node: n.Node, Message: "the agent of " + resource.Last(n.Node) + " logs in as cassandra",
-				Remedy: "remove cql.username and cql.password from its agent.yaml, and restart the agent"})
-		}
-		if !slices.Contains(r.Secure.Canaries, n.Datacenter) {
-			period = r.Spec.Quiet
-		}
-	}
-	return append(out, r.watchAllClients(f, period, "the role cassandra is retired")...)
-}
-
 // attempts returns what every node must refuse at the end.
 func (r *run) attempts() (out []string) {
-	if !r.Secure.skips(StageEncryption) {
-		out = append(out, tlschange.TryPlaintext, tlschange.TryNoCertificate)
+	for i := range stages {
+		if r.has(&stages[i]) {
+			out = append(out, stages[i].attempts...)
+		}
 	}
+
 	// Where the certificate is the login, an agent cannot connect without one.
-	byCertificate := func(m *member) bool { return strings.HasPrefix(m.Origin.Authenticator, "MutualTls") }
-	if !r.Secure.skips(StageLogins) && !slices.ContainsFunc(r.members, byCertificate) {
-		out = append(out, tlschange.TryNoLogin)
-	}
-	if !r.Secure.skips(StageRetire) {
-		out = append(out, tlschange.TryDefaultPassword)
+	if slices.ContainsFunc(r.members, func(m *member) bool { return strings.HasPrefix(m.Origin.Authenticator, "MutualTls") }) {
+		return slices.DeleteFunc(out, func(name string) bool { return name == tlschange.TryNoLogin })
 	}
 	return out
 }

@@ -68,7 +68,7 @@ type Spec struct {
 	Skip []string `json:",omitempty"`
 	// Seen names the stages whose results the ring's roles already show. Plan and Start set it.
 	Seen []string `json:",omitempty"`
-	// Add names the doors that the operator asks for. Doors are all that the run closes or keeps closed; Plan and Start set them.
+	// Add names the optional stages that the operator asks for. Doors are all that the run has; Plan and Start set them.
 	Add   []string `json:",omitempty"`
 	Doors []string `json:",omitempty"`
 }
@@ -81,22 +81,12 @@ func (s Spec) check(canSecure bool) error {
 	case s.Quiet < 0 || s.Quiet > MaxQuiet:
 		return fault.New(fault.Invalid, "bad-quiet", "the quiet period must be between 0s and %s", MaxQuiet).Do("write it like 24h")
 	}
-	return cmp.Or(checkStages(s.Skip), rollout.CheckWindows(s.Windows))
+	return cmp.Or(checkSkipped(s.Skip), rollout.CheckWindows(s.Windows))
 }
 
 // lastPass returns the number of the goal's last pass.
 func (s Spec) lastPass() int {
 	return map[string]int{Restart: 1, MutualTLS: tlschange.Require, Secure: tlschange.Require, Logins: tlschange.Logins}[s.Goal]
-}
-
-func (r *run) passTitle(pass int) string {
-	if r.Secure != nil && pass == tlschange.Require {
-		return r.lastPassTitle()
-	}
-	if r.Spec.Goal == Restart {
-		return "restart"
-	}
-	return cmp.Or(r.peerPassTitle(pass), []string{restoringTitle, "accept TLS", "encrypt links", "refuse plaintext", "log in by certificate"}[pass])
 }
 
 func specOf(w *clusterv1.MigrationSpec) Spec {
@@ -126,23 +116,15 @@ func (m Migrations) propose(ctx context.Context, name, actor, reason string, c p
 
 // Start starts a migration and returns its name. It returns fault.Stale if hash is not that of the current plan.
 func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, actor string) (string, error) {
-	if err := m.checkUpgraded(s); err != nil {
-		return "", err
-	}
-	s, _, err := m.withSeenStages(ctx, s)
-	if err == nil {
-		s, _, err = m.withDoors(ctx, s)
-	}
+	d, err := m.readDraft(ctx, s)
 	if err != nil {
 		return "", err
 	}
-	later, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) ([]Reason, error) { return laterBlockers(ctx, q, s) })
-	if err != nil {
-		return "", err
-	}
-	if len(later) > 0 {
+	if later := d.laterBlockers(); len(later) > 0 {
 		return "", errBlocked(later[0])
 	}
+
+	s = d.request
 	return m.propose(ctx, s.Cluster, actor, reason, &clusterv1.StartMigration{PlanHash: hash,
 		Spec: &clusterv1.MigrationSpec{Cluster: s.Cluster, Goal: s.Goal, VerifyEndpoints: s.VerifyEndpoints, ByRack: s.ByRack,
 			QuietMs: s.Quiet.Milliseconds(), Windows: s.Windows, Skip: s.Skip, Seen: s.Seen, Add: s.Add, Doors: s.Doors}})
@@ -170,7 +152,7 @@ func (m Migrations) Watch(ctx context.Context) error {
 			if r.Asleep && !rollout.IsInWindow(r.Spec.Windows, m.Clock.Now()) {
 				continue
 			}
-			f, err := r.readFactsToAdvance(ctx, q, m.Clock.Now())
+			f, err := readFacts(ctx, q, r.Spec, m.Clock.Now())
 			if err != nil {
 				return nil, err
 			}

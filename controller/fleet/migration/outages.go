@@ -59,7 +59,7 @@ func (r *run) loginOutage(f facts, m *member, restarts bool) string {
 	final := cmp.Or(r.settingsAt(m, r.Spec.lastPass()), fileSettings(n))
 	switch {
 	case needsBoth(final) && r.Secure != nil:
-		return outage + "while one restarts or is down; " + cmp.Or(f.whyNoLocalLogins(m), "`--add "+StageLocalLogins+"` ends that")
+		return outage + "while one restarts or is down; " + cmp.Or(f.whyLevelStays(m), "`--add "+StageLocalLogins+"` ends that")
 	case needsBoth(final) && restarts:
 		return outage + "during each restart; see docs/guides/secure.md#small-data-centres"
 	case needsBoth(runningSettings(n)) && restarts:

@@ -1,21 +1,15 @@
 package migration
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"slices"
-	"time"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/release"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -54,212 +48,150 @@ type PlannedNode struct {
 	Undo       []tlschange.KeyChange `json:"undo,omitempty" doc:"the changes of the way back; only for a pod"`
 }
 
-// safeLoginsRelease is the first release in which a role cannot map its certificate to a superuser (CVE-2026-27314).
-var safeLoginsRelease = release.Release{Major: 5, Patch: 7}
-
 // Plan builds a plan from this controller's state. While a migration runs, it returns that migration's plan.
 func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
-	if err := m.checkUpgraded(s); err != nil {
-		return MigrationPlan{}, err
-	}
-	s, roles, err := m.withSeenStages(ctx, s)
+	d, err := m.readDraft(ctx, s)
 	if err != nil {
 		return MigrationPlan{}, err
 	}
-	s, choice, err := m.withDoors(ctx, s)
-	if err != nil {
-		return MigrationPlan{}, err
-	}
-
-	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (MigrationPlan, error) {
-		r, p, err := planFromState(ctx, q, s, m.Clock.Now())
-		if err == nil && r.Secure != nil {
-			p.Secure, err = r.securePlan(ctx, q, &p, roles, m.Clock.Now())
-		}
-		if err != nil {
-			return p, err
-		}
-		if p.Secure != nil {
-			p.Secure.HostNames = choice.addedHostNames(s)
-			p.Secure.Warnings = append(p.Secure.Warnings, choice.endpointsWarning(s)...)
-		}
-
-		if err := r.describePods(ctx, q, &p, m.Clock.Now()); err != nil {
-			return p, err
-		}
-
-		later, err := laterBlockers(ctx, q, s)
-		p.Blockers = append(p.Blockers, later...)
-		p.nameCluster()
-		p.Impact = r.impact(p)
-		return p, err
-	})
+	return d.plan(), nil
 }
 
-// nameCluster makes the commands of a plan work in any context. It leaves the passes alone, because the hash covers them.
-func (p *MigrationPlan) nameCluster() {
-	for i, b := range p.Blockers {
-		p.Blockers[i].Remedy = health.Qualify(p.Cluster, b.Remedy)
-	}
-}
+func (d *draft) plan() MigrationPlan {
+	p := MigrationPlan{Cluster: d.Spec.Cluster, Goal: d.Spec.Goal, Passes: d.passes()}
+	p.Hash, p.Outages = d.hash(p.Passes), d.outages(d.facts, p)
 
-func planFromState(ctx context.Context, q state.Querier, s Spec, now time.Time) (*run, MigrationPlan, error) {
-	canSecure, err := state.InForce(ctx, q, schemaSecure)
-	if err := cmp.Or(err, s.check(canSecure)); err != nil {
-		return nil, MigrationPlan{}, err
+	for i := range p.Passes {
+		d.describePass(&p.Passes[i])
 	}
-	if found, err := state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM clusters WHERE name = ?`, s.Cluster).Scan(new(int))); err != nil {
-		return nil, MigrationPlan{}, err
-	} else if !found {
-		return nil, MigrationPlan{}, record.NoCluster(s.Cluster)
-	}
-	f, err := readFactsWithoutClients(ctx, q, s, now)
-	if err != nil {
-		return nil, MigrationPlan{}, err
-	}
-	live, err := readRuns(ctx, q, `cluster = ? AND end_ms = 0`, s.Cluster)
-	if err != nil {
-		return nil, MigrationPlan{}, err
-	}
-	if len(live) > 0 {
-		r := live[0]
-		r.followMembership(f)
-		return r, r.buildPlan(f, []Reason{{Code: "migration-runs", Remedy: "see `csm migration status`",
-			Message: fmt.Sprintf("this is the plan of %s, which is %s", resource.Last(r.name), r.State)}}), nil
-	}
-	r := &run{Spec: s}
-	for i := range f.nodes {
-		m := &member{node: f.nodes[i].Node, Done: true}
-		if settings := fileSettings(&f.nodes[i]); settings != nil {
-			m.Origin = *settings
-		}
-		if s.Goal != Secure && (s.Goal != Restart || !f.keepsProtections) { // the other goals must store and decide what older controllers do
-			m.Origin.Access, m.Origin.AuthReads = tlschange.Access{}, ""
-		}
-		r.members = append(r.members, m)
-	}
-	if s.Goal == Secure {
-		r.markWeakened(f)
-	}
-	blockers := r.startBlockers(f)
-	if s.Goal == Secure {
-		r.chooseStages()
-		r.planLocalLogins(f)
-		if len(blockers) == 0 {
-			blockers = r.secureBlockers(f)
-		}
-		if slices.Contains(f.required, tlschange.NoDefaultPassword) && r.Secure.runs(StageRetire) {
-			earlier, err := endedRuns(ctx, q, s.Cluster)
-			if err != nil {
-				return nil, MigrationPlan{}, err
-			}
-			r.Secure.RetiresAgain = slices.ContainsFunc(earlier, func(x *run) bool {
-				return x.State == Done && slices.Contains(x.promised(), tlschange.NoDefaultPassword)
-			})
-		}
-	}
-	return r, r.buildPlan(f, blockers), nil
-}
 
-// startBlockers returns why a migration cannot start.
-func (r *run) startBlockers(f facts) []Reason {
-	s := r.Spec
-	if len(f.nodes) == 0 {
-		return []Reason{{Code: "no-nodes", Message: "no agent has joined the cluster", Remedy: "see `csm cluster join-command`"}}
+	for _, b := range slices.Concat(d.blockers, d.unlistedClients(), d.laterBlockers()) {
+		b = d.waitForNewPod(b)
+		b.Remedy = health.Qualify(p.Cluster, b.Remedy) // so that the command works in any context
+		p.Blockers = append(p.Blockers, b)
 	}
-	out := slices.Clone(f.withoutAgent)
-	for i := range f.nodes {
-		n := &f.nodes[i]
-		if why := unfitReasons(n); why != nil {
-			out = append(out, why...)
-		} else if why := r.weakeningReasons(f, r.member(n.Node)); why != nil {
-			out = append(out, why...)
-		} else if message, remedy := whyUnsuited(s, n, r.member(n.Node).Weakened); message != "" {
-			out = append(out, Reason{Code: "node-problem", Node: n.Node, Message: resource.Last(n.Node) + ": " + message, Remedy: remedy})
-		}
-	}
-	if s.ByRack && f.whyNarrow != "" {
-		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + f.whyNarrow,
-			Remedy: "leave out --by-rack"})
-	}
-	return out
-}
 
-// whyUnsuited says why a healthy node cannot start towards the goal. message is empty if it can.
-func whyUnsuited(s Spec, n *move.Standing, weakened bool) (message, remedy string) {
-	version, known := release.Parse(n.Version)
-	switch file := fileSettings(n); {
-	case n.Version == "" && runningSettings(n) == nil:
-		return "its agent cannot see the Cassandra process", "run the agent as Cassandra's user, in its process namespace"
-	case s.Goal == Restart || weakened:
-	case !tlschange.Same(file, runningSettings(n)):
-		return "cassandra.yaml was changed after Cassandra started, so a restart may do more than the plan shows",
-			"check the file, then restart the node; `csm migration plan --goal restart` does it for the ring"
-	case s.Goal != Logins || file.Authenticator == tlschange.Certificates:
-	case !known || version.Before(safeLoginsRelease):
-		return "logins by certificate need Cassandra " + safeLoginsRelease.String() + " or later", "upgrade it, or use --goal mutual-tls"
-	case file.Authenticator != tlschange.Passwords:
-		return "logins by certificate start from " + tlschange.Passwords, "turn on passwords and create the roles first"
+	if d.Secure != nil {
+		p.Secure = d.securePlan(p)
 	}
-	return "", ""
-}
-
-func (r *run) buildPlan(f facts, blockers []Reason) MigrationPlan {
-	p := MigrationPlan{Cluster: r.Spec.Cluster, Goal: r.Spec.Goal, Passes: []PlannedPass{}, Blockers: blockers}
-	waves := rollout.Waves(f.nodes)
-	for pass := r.firstPass(); pass <= r.Spec.lastPass(); pass++ {
-		planned := PlannedPass{Number: pass, Title: r.passTitle(pass), Gates: r.describeGates(pass)}
-		for _, w := range waves {
-			for _, x := range w.Nodes {
-				if n, takesPart := r.planNode(f, f.node(x.Node), pass); takesPart {
-					planned.Nodes = append(planned.Nodes, n)
-				}
-			}
-		}
-		if len(planned.Nodes) > 0 {
-			p.Passes = append(p.Passes, planned)
-		}
-	}
-	sum := sha256.Sum256([]byte(toJSON(r.Spec) + toJSON(p.Passes)))
-	p.Hash, p.Outages = hex.EncodeToString(sum[:]), r.outages(f, p)
+	p.Impact = d.impact(p)
 	return p
 }
 
-func (r *run) planNode(f facts, n *move.Standing, pass int) (p PlannedNode, takesPart bool) {
-	p = PlannedNode{Node: n.Node, ManageYAML: n.Migration.GetManageYaml(), Hook: n.Migration.GetHook()}
-	m := r.member(n.Node)
-	if file, running := fileSettings(n), runningSettings(n); r.Spec.Goal == Restart && f.keepsProtections && file != nil && running != nil {
-		p.Loads, p.Loses = tlschange.Differences(*running, *file), file.Lacks(running.Protections())
+// passes returns what the operator confirms: which node changes which keys, in which order. It has no words.
+func (d *draft) passes() []PlannedPass {
+	passes, waves := []PlannedPass{}, rollout.Waves(d.nodes)
+
+	for number := d.firstPass(); number <= d.Spec.lastPass(); number++ {
+		pass := PlannedPass{Number: number}
+		for _, w := range waves {
+			for _, x := range w.Nodes {
+				if n, takesPart := d.planNode(d.node(x.Node), number); takesPart {
+					pass.Nodes = append(pass.Nodes, n)
+				}
+			}
+		}
+
+		if len(pass.Nodes) > 0 {
+			passes = append(passes, pass)
+		}
 	}
-	if r.Spec.Goal == Restart || m == nil || m.Origin == (tlschange.Settings{}) {
-		return p, r.Spec.Goal == Restart
-	}
-	if pass == 0 {
-		return planRestoring(p, m, n), m.Weakened
-	}
-	p.Changes = tlschange.Changes(*r.settingsAt(m, pass-1), *r.settingsAt(m, pass), pathsOf(n))
-	return p, len(p.Changes) > 0
+	return passes
 }
 
-// describeGates describes, for the plan, what gateReasons checks before a pass. The texts are a part of the plan's hash, which
-// Apply compares, so they must not change.
-func (r *run) describeGates(pass int) (out []string) {
-	if r.Spec.Goal == Restart || pass == 0 {
-		return nil
+// hash also covers the titles and gates before schemaEachRestart. To reword those, first copy the present words to released.go.
+func (d *draft) hash(passes []PlannedPass) string {
+	passes = slices.Clone(passes)
+	for i := 0; i < len(passes) && !d.judgesEachRestart; i++ {
+		passes[i].Title, passes[i].Gates = d.passTitle(passes[i].Number), d.describeGates(passes[i].Number)
 	}
-	internode := r.changesLinks(pass-1, pass)
-	if internode && pass == tlschange.Encrypt {
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(toJSON(d.Spec)+toJSON(passes))))
+}
+
+func (d *draft) planNode(n *move.Standing, pass int) (p PlannedNode, takesPart bool) {
+	p = PlannedNode{Node: n.Node, ManageYAML: n.Migration.GetManageYaml(), Hook: n.Migration.GetHook()}
+
+	switch m, file, running := d.member(n.Node), fileSettings(n), runningSettings(n); {
+	case d.Spec.Goal == Restart:
+		if d.keepsProtections && file != nil && running != nil {
+			p.Loads, p.Loses = tlschange.Differences(*running, *file), file.Lacks(running.Protections())
+		}
+		return p, true
+	case m == nil || m.Origin == (settings{}):
+		return p, false
+	case pass == 0:
+		return planRestoring(p, m, n), m.Weakened
+	default:
+		p.Changes = tlschange.Changes(*d.settingsAt(m, pass-1), *d.settingsAt(m, pass), pathsOf(n))
+		return p, len(p.Changes) > 0
+	}
+}
+
+// describePass adds what the hash does not cover: the words, and the keys that only some agents write.
+func (d *draft) describePass(p *PlannedPass) {
+	if p.Title, p.Gates = d.passTitle(p.Number), d.describeGates(p.Number); d.Spec.Goal == Restart {
+		return
+	}
+
+	for i := range p.Nodes {
+		planned := &p.Nodes[i]
+		m, n := d.member(planned.Node), d.node(planned.Node)
+		planned.Changes, planned.Pod = d.withDailyFiles(n, changesOn(n, planned.Changes)), d.isPod(n.Node)
+
+		if planned.Pod && p.Number > 0 {
+			planned.Undo = changesOn(n, tlschange.Changes(*d.settingsAt(m, p.Number), *d.settingsAt(m, p.Number-1), pathsOf(n)))
+		}
+	}
+}
+
+// describeGates says what must be proved before a pass begins.
+func (d *draft) describeGates(pass int) (out []string) {
+	forward := *d.run
+	forward.Back = false
+	s := forward.newStep(d.facts, beforePass, d.members, max(pass-1, 0), pass)
+
+	if s.needsHandshakes() {
 		out = append(out, "every node completes a mutual handshake with a neighbour")
 	}
-	if internode && pass == tlschange.Require {
+	if s.needsEncryptedLinks() {
 		out = append(out, "every link between nodes is encrypted")
 	}
-	c := r.impactOnClients(pass-1, pass)
-	if c.plaintext != "" {
-		out = append(out, fmt.Sprintf("no plaintext client is seen for %s", r.Spec.Quiet))
+	if s.impact.plaintext {
+		out = append(out, fmt.Sprintf("no plaintext client is seen for %s", d.Spec.Quiet))
 	}
-	if c.tls != "" {
-		out = append(out, fmt.Sprintf("you have confirmed each TLS client seen in %s (%s)", r.Spec.Quiet, c.tls))
+	if s.impact.tls != "" {
+		out = append(out, fmt.Sprintf("you have confirmed each TLS client seen in %s (%s)", d.Spec.Quiet, s.impact.tls))
 	}
 	return out
+}
+
+func (r *run) passTitle(pass int) string {
+	titles := []string{"restore the required protections", "accept TLS", "encrypt links", "refuse plaintext", "log in by certificate"}
+
+	switch {
+	case r.Spec.Goal == Restart:
+		return "restart"
+	case r.Secure != nil && pass == tlschange.Require:
+		return "enforce " + strings.Join(r.enforcedStages(), ", ")
+	case r.movesToPeerCA(pass) && pass == tlschange.Accept:
+		return "trust the nodes' own CA"
+	case r.movesToPeerCA(pass):
+		return "use the nodes' own CA"
+	}
+	return titles[pass]
+}
+
+// enforcedStages returns the stages that the last pass is named after. The optional ones count only if there is no other.
+func (r *run) enforcedStages() []string {
+	isEnforced := func(x *stage) bool { return x.set != nil && x.name != StageCertificates && r.adds(x) }
+	if names := stageNames(func(x *stage) bool { return isEnforced(x) && !x.isOptional() }); len(names) > 0 {
+		return names
+	}
+	return stageNames(isEnforced)
+}
+
+// movesToPeerCA reports whether a pass only takes a step towards the peer CA.
+func (r *run) movesToPeerCA(pass int) bool {
+	isStep := pass == tlschange.Accept || pass == tlschange.Encrypt
+	return isStep && slices.Contains(r.Spec.Doors, tlschange.NodesOnly) && r.Secure.Stepwise && !r.Secure.runs(StageCertificates)
 }

@@ -1,27 +1,19 @@
 package migration
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/podconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
-
-// schemaPatches is the schema number from which a pod gets no step, and the run asks for a patch of its manifest instead.
-const schemaPatches = 10020
 
 // The codes of the waits for pods.
 const (
 	applyPatch  = "apply-patch"
 	podsRestart = "pods-restart"
 )
-
-const noEndpointsInPods = "each new pod has another address, so it could start only while a controller answers; to accept that, give --add endpoints"
 
 func (f facts) isPod(node string) bool {
 	n := f.node(node)
@@ -46,15 +38,6 @@ func (f facts) waitForNewPod(blocker Reason) Reason {
 		return blocker
 	}
 	return wait
-}
-
-func (f facts) hasPods() bool {
-	for _, n := range f.nodes {
-		if f.isPod(n.Node) {
-			return true
-		}
-	}
-	return false
 }
 
 // needsPatch reports whether a member waits for its manifest. A restart that changes no setting is a step, as on a host.
@@ -89,10 +72,13 @@ func (r *run) awaitPods(f facts) []Reason {
 			Remedy:  "if no pod restarts, check that each data centre has the patch, and read the logs of the newest pod"}})
 	}
 
-	if waits := r.patchBlockers(f, pods); len(waits) > 0 {
-		return r.refreshInWindow(f, waits)
+	if r.Level > 0 || r.Back { // weakened pods may have lost their ring, which only the patch mends
+		patch := r.stepOf(f, beforePatch, pods)
+		if waits := patch.try(); len(waits) > 0 {
+			return patch.refreshInWindow(waits)
+		}
 	}
-	return r.refreshHealth(f, []Reason{{Code: applyPatch, Message: "the pods are ready for the patch " + file,
+	return r.refreshHealth(f, []Reason{{Code: applyPatch, NeedsPerson: true, Message: "the pods are ready for the patch " + file,
 		Remedy: "apply it to the resource of each data centre; `csm migration plan --manifest FILE --out-dir DIR` writes it"}})
 }
 
@@ -111,85 +97,4 @@ func describeMembers(members []*member) string {
 		return resource.Last(members[0].node)
 	}
 	return fmt.Sprintf("%d pods", len(members))
-}
-
-// patchBlockers returns why the pods must not restart yet.
-func (r *run) patchBlockers(f facts, pods []*member) (out []Reason) {
-	if r.Level == 0 && !r.Back { // weakened pods may have lost their ring, which only the patch mends
-		return nil
-	}
-
-	for _, m := range pods {
-		out = append(out, unfitReasons(f.node(m.node))...)
-		if freeze := f.frozen[m.node]; freeze != "" {
-			out = append(out, Reason{Code: "frozen", Node: m.node, Message: resource.Last(m.node) + ": " + freeze})
-		}
-	}
-	out = slices.Concat(out, r.unconfirmedClients(f, pods), r.lostLinks(f, pods, r.Level), f.withoutAgent, f.rolloutGates)
-
-	switch {
-	case len(out) > 0:
-		return out
-	case !r.hasRecentRequest(f) || !f.allAnswered(r.Look):
-		return []Reason{checkingReason}
-	}
-	return holdsSince(f, pods, r.Look)
-}
-
-// unconfirmedClients takes the place of the canary, because all pods get logins from one patch.
-func (r *run) unconfirmedClients(f facts, pods []*member) []Reason {
-	if !r.restrictsAccess() || slices.Contains(r.Allowed, allClients) {
-		return nil
-	}
-
-	out := append(r.rolesWithoutRights(f), blindNodes(f, true)...)
-	getsLogins := func(m *member) bool { return !m.Origin.HasLogins() }
-	if !r.Secure.runs(StageLogins) || !slices.ContainsFunc(pods, getsLogins) {
-		return out
-	}
-
-	for _, c := range r.blockingClients(f) {
-		if !isLoggedIn(c) {
-			out = append(out, clientReason(c, "client-unproved", "may have no password, and pods have no canary that could show it",
-				"give it a role and a password (--app), and restart it; then allow it"))
-		}
-	}
-	return append(out, r.watchClients(f, true, r.podsQuietPeriod(), "the pods ask for logins")...)
-}
-
-// podsQuietPeriod is zero if the gate of this pass has already watched the clients.
-func (r *run) podsQuietPeriod() time.Duration {
-	if r.impactOnClients(r.Level-1, r.Level) != (clientImpact{}) {
-		return 0
-	}
-	return r.Spec.Quiet
-}
-
-// describePods adds what the patches need to a plan whose hash is fixed. It also lets a caller wait for a pod that has just started.
-func (r *run) describePods(ctx context.Context, q state.Querier, p *MigrationPlan, now time.Time) error {
-	if r.Spec.Goal == Restart {
-		return nil
-	}
-	f, err := readFactsWithoutClients(ctx, q, r.Spec, now)
-	if err != nil {
-		return fmt.Errorf("read the nodes of %s: %w", r.Spec.Cluster, err)
-	}
-
-	for i, b := range p.Blockers {
-		p.Blockers[i] = f.waitForNewPod(b)
-	}
-
-	for _, pass := range p.Passes {
-		for i := range pass.Nodes {
-			planned := &pass.Nodes[i]
-			planned.Pod = f.isPod(planned.Node)
-			if !planned.Pod || pass.Number == 0 {
-				continue
-			}
-
-			m, n := r.member(planned.Node), f.node(planned.Node)
-			planned.Undo = changesOn(n, tlschange.Changes(*r.settingsAt(m, pass.Number), *r.settingsAt(m, pass.Number-1), pathsOf(n)))
-		}
-	}
-	return nil
 }

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"maps"
@@ -58,12 +59,12 @@ func (r *run) secureCommand() string {
 }
 
 func (r *run) passwordsNeeded(purpose string) Reason {
-	return Reason{Code: PasswordsNeeded, Message: "CSM needs your passwords " + purpose, Remedy: r.secureCommand() + " sends them"}
+	return Reason{Code: PasswordsNeeded, NeedsPerson: true, Message: "CSM needs your passwords " + purpose, Remedy: r.secureCommand() + " sends them"}
 }
 
 // rolesDue reports whether the roles come next. They do as soon as all nodes accept TLS from the controllers.
 func (r *run) rolesDue() bool {
-	return r.Secure != nil && !r.Back && !r.Secure.RolesWritten && len(r.Secure.roleStages()) > 0 && !r.passInProgress() &&
+	return r.Secure != nil && !r.Back && !r.Secure.RolesWritten && len(r.roleStages()) > 0 && !r.passInProgress() &&
 		!slices.ContainsFunc(r.members, func(m *member) bool { return !r.settingsAt(m, r.Level).Client.AcceptsTLS() })
 }
 
@@ -78,7 +79,8 @@ func (m Migrations) SetLogins(ctx context.Context, name string, logins RingLogin
 		if err != nil {
 			return RoleWork{}, err
 		}
-		return r.roleWork(f, logins, actor)
+		work, err := r.roleWork(f, logins, actor)
+		return work, cmp.Or(*f.clientsErr, err)
 	})
 	if err != nil || state.OnlyTries(ctx) {
 		return err
@@ -109,7 +111,7 @@ func (r *run) roleWork(f facts, logins RingLogins, actor string) (w RoleWork, er
 	const verb = "setLogins"
 	s := r.Secure
 	switch {
-	case s == nil || r.Back || len(s.roleStages()) == 0:
+	case s == nil || r.Back || len(r.roleStages()) == 0:
 		return w, r.errWrongState(verb, "it writes no roles")
 	case r.State != Running:
 		return w, r.errWrongState(verb, "it is "+r.State)

@@ -17,8 +17,6 @@ type run struct {
 	revision uint64
 	// members are sorted by name.
 	members []*member
-	// isInQuietPeriod is true if the last call of advance has watched the clients for a period.
-	isInQuietPeriod bool
 
 	Spec            Spec
 	Creator, Reason string
@@ -51,6 +49,8 @@ type run struct {
 	Watched, Listed int64
 	// Allowed holds the clients that do not block the next pass, as networks or allClients.
 	Allowed []string
+	// Excused are those that were allowed when the current pass began.
+	Excused []string `json:",omitempty"`
 	// Secure is nil unless the goal is Secure.
 	Secure *securing `json:",omitempty"`
 }
@@ -70,10 +70,35 @@ type member struct {
 	Weakened bool `json:",omitempty"`
 	// LocalLoginsFrom is the first level with StageLocalLogins, or 0 if the stage leaves the node alone.
 	LocalLoginsFrom int `json:",omitempty"`
+	// KeepsQuorum is true if the plan has promised that the node's restart is no outage, and the operator has not given that up.
+	KeepsQuorum bool `json:",omitempty"`
 	// Look is the newest health request that went to this node and a few others. Recent is true if it was among the last to restart.
 	Look   uint64 `json:",omitempty"`
 	Recent bool   `json:",omitempty"`
 }
+
+// securing is the stored part of a run that only the goal Secure has.
+type securing struct {
+	// Skipped are the stages that the operator left out, and those that need them. Had are those that the ring had at the start.
+	Skipped, Had []string
+	// Alone is true as long as the ring has had only one node, and so no links to encrypt in a pass of their own.
+	Alone bool
+	// Stepwise is true if the run has optional stages, and the links used TLS at its start.
+	Stepwise bool `json:",omitempty"`
+	// Created and Covered are as in RecordMigrationRoles.
+	Created, Covered []string
+	// Canaries lists the data centres whose watch on a canary has begun, and Cleared those where it has lasted the quiet period.
+	Canaries, Cleared []string
+	// These turn true in this order. Finishing begins after the last restart.
+	RolesWritten, Finishing, RolesFinished, Proving bool
+	// RetiresAgain is true if an earlier run retired the role cassandra, and the cluster still requires that.
+	RetiresAgain bool `json:",omitempty"`
+}
+
+func (s *securing) skips(stage string) bool { return slices.Contains(s.Skipped, stage) }
+
+// runs reports whether this migration carries out a stage that is not optional.
+func (s *securing) runs(stage string) bool { return !s.skips(stage) && !slices.Contains(s.Had, stage) }
 
 func (r *run) member(node string) *member {
 	if i, ok := slices.BinarySearchFunc(r.members, node, func(m *member, n string) int { return strings.Compare(m.node, n) }); ok {
@@ -88,7 +113,7 @@ func (r *run) settingsAt(m *member, level int) *tlschange.Settings {
 		return nil
 	}
 	if r.Secure != nil {
-		return new(m.withLocalLogins(r.withDoors(r.Secure.settingsAt(m.Origin, level), level), level))
+		return new(r.withStages(m.Origin, m, level))
 	}
 	return new(m.Origin.After(level, r.Spec.VerifyEndpoints))
 }
@@ -124,6 +149,19 @@ func (r *run) nextLevel() (int, bool) {
 	return 0, false
 }
 
+// previousLevel returns the level that the current pass began at. Pass 0 has none.
+func (r *run) previousLevel() int {
+	if r.Back {
+		return r.Level + 1
+	}
+	return max(r.Level-1, 0)
+}
+
+// usesTLSLinks reports whether links depended on the nodes' certificates at the start.
+func (r *run) usesTLSLinks() bool {
+	return slices.ContainsFunc(r.members, func(m *member) bool { return m.Origin.Internode.Mode != "none" })
+}
+
 // passTo returns the number of the pass that leads to level, or that a rollback undoes to reach it.
 func (r *run) passTo(level int) int {
 	if r.Back {
@@ -131,6 +169,9 @@ func (r *run) passTo(level int) int {
 	}
 	return level
 }
+
+// isLive reports whether the run has started and not ended.
+func (r *run) isLive() bool { return r.name != "" && r.Ended == 0 }
 
 func (r *run) setState(to, note string, now time.Time) {
 	r.State, r.Note, r.Since, r.Ended = to, note, now.UnixMilli(), 0

@@ -2,16 +2,11 @@ package migration
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/release"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -68,28 +63,35 @@ type SecureProof struct {
 func (m Migrations) IsTrial(ctx context.Context, cluster string) (bool, error) {
 	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (bool, error) {
 		seen, err := ring.Clients(ctx, q, cluster)
-		isApplication := func(c ring.Client) bool { return c.Driver != ring.ControllerDriver }
 		return len(seen.Looks) == 1 && seen.Looks[0].Unseen == "" && !slices.ContainsFunc(seen.Clients, isApplication), err
 	})
 }
 
+// describeStages leaves out a stage that concerns only some members unless the run has it, because most rings have no use for it.
 func (r *run) describeStages() (out []SecureStage) {
 	s, level := r.Secure, r.Level
 	if !r.Back && r.passInProgress() || r.Turning {
-		level--
+		level = max(level-1, 0)
 	}
-	for _, x := range stages {
-		v := SecureStage{x.name, x.title, "pending", x.back}
+
+	for i := range stages {
+		x := &stages[i]
+		v := SecureStage{x.name, x.title, "pending", x.wayBack()}
+		areRolesDone := x.set == nil && s.RolesWritten && (x.name != StageRetire || s.RolesFinished)
+
 		switch {
+		case x.concerns != nil && !r.has(x):
+			continue
 		case s.skips(x.name):
 			v.State = "skipped"
-		case r.allShow(x, func(m *member) tlschange.Settings { return *r.settingsAt(m, level) }),
-			slices.Contains(r.Spec.Seen, x.name), x.shownBy == nil && s.RolesWritten && (x.name != StageRetire || s.RolesFinished):
+		case r.allShow(x, level), slices.Contains(r.Spec.Seen, x.name), areRolesDone:
 			v.State = "done"
+		case !r.has(x):
+			v.State = "skipped"
 		}
 		out = append(out, v)
 	}
-	return append(out, r.describeDoors(level)...)
+	return out
 }
 
 func (r *run) secureProgress() *SecureProgress {
@@ -106,81 +108,51 @@ func (r *run) secureProgress() *SecureProgress {
 	return v
 }
 
-// securePlan also blocks p while an agent has yet to list its clients for the first time.
-func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan, roles *RingRoles, now time.Time) (*SecurePlan, error) {
-	f, err := readFacts(ctx, q, r.Spec, now)
-	if err != nil {
-		return nil, err
-	}
-	if slices.ContainsFunc(f.clients.Looks, func(l ring.Look) bool { return l.Time.IsZero() && f.node(l.Node) != nil }) {
-		p.Blockers = append(p.Blockers, checkingReason)
-	}
-	v := &SecurePlan{Stages: r.describeStages(), Quiet: r.Spec.Quiet.String(), Clients: []SecureClient{}}
-	v.Restarts, v.isIncomplete = p.countRestarts(), len(blindNodes(f, true)) > 0
-	v.Warnings = append(append([]string{}, p.Outages...), r.warnings(f)...)
-	cluster, err := protection.ReadCluster(ctx, q, r.Spec.Cluster, now)
-	if err != nil {
-		return nil, err
-	}
-	p.fitToNodes(f)
-	v.Warnings = append(v.Warnings, r.doorWarnings(cluster)...)
-	v.Warnings = append(v.Warnings, p.scriptWarnings()...)
-
-	ofSigner, err := r.signerWarnings(ctx, q)
-	if err != nil {
-		return nil, err
-	}
-	v.Warnings = append(v.Warnings, ofSigner...)
-
-	impact := r.impactOnClients(tlschange.Encrypt, tlschange.Require)
-	for _, c := range f.clients.Clients {
-		if c.Driver != ring.ControllerDriver {
-			v.Clients = append(v.Clients, SecureClient{c.Address, c.User, driverOf(c), r.needsOf(c, impact)})
-		}
+func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
+	a := d.advise(p)
+	v := &SecurePlan{Stages: d.describeStages(), Restarts: p.countRestarts(), Quiet: d.Spec.Quiet.String(), Warnings: a.warnings,
+		Notes: a.notes, Clients: []SecureClient{}, HostNames: d.addedHostNames(), isIncomplete: len(blindNodes(d.facts, true)) > 0}
+	if d.roles != nil {
+		v.Roles = d.roles.Names
 	}
 
-	if r.Secure.runs(StageAudit) {
-		if err := p.addDailyFiles(ctx, q); err != nil {
-			return nil, err
-		}
+	impact := d.impactOnClients(d.members, tlschange.Encrypt, tlschange.Require)
+	for _, c := range d.applications() {
+		v.Clients = append(v.Clients, SecureClient{c.Address, c.User, driverOf(c), d.needsOf(c, impact)})
 	}
 
-	if err := r.addSideEffects(ctx, q, f, v); err != nil {
-		return nil, err
+	at := slices.IndexFunc(d.history, func(x *run) bool { return x.Secure != nil })
+	if at >= 0 && len(p.Passes)+len(p.Blockers) == 0 && d.addsNothingTo(d.history[at]) {
+		v.SecuredBy, v.Stages = d.history[at].name, d.history[at].describeStages()
 	}
-
-	if roles != nil {
-		v.Roles = roles.Names
-	} else if len(r.Spec.Seen) > 0 {
-		v.Warnings = append(v.Warnings, "CSM cannot read the roles now, so it relies on the agents' last attempts to log in")
-	}
-
-	earlier, err := endedRuns(ctx, q, r.Spec.Cluster)
-	i := slices.IndexFunc(earlier, func(x *run) bool { return x.Secure != nil })
-	if i >= 0 && len(p.Passes)+len(p.Blockers) == 0 && r.addsNothing(f, earlier[i], roles != nil) {
-		v.SecuredBy, v.Stages = earlier[i].name, earlier[i].describeStages()
-	}
-	return v, err
+	return v
 }
 
-// addsNothing reports whether a run without passes would leave roles and required protections as an earlier run did.
-func (r *run) addsNothing(f facts, earlier *run, rolesKnown bool) bool {
-	if earlier.State != Done || slices.ContainsFunc(earlier.Secure.Skipped, r.Secure.runs) {
+func isApplication(c ring.Client) bool { return c.Driver != ring.ControllerDriver }
+
+func (f facts) applications() []ring.Client {
+	return slices.DeleteFunc(slices.Clone(f.clients().Clients), func(c ring.Client) bool { return !isApplication(c) })
+}
+
+// addsNothingTo reports whether a run without passes would leave roles and required protections as an earlier run did.
+func (d *draft) addsNothingTo(earlier *run) bool {
+	s := d.Secure
+	if earlier.State != Done || slices.ContainsFunc(earlier.Secure.Skipped, s.runs) {
 		return false
 	}
-	if !f.keepsProtections {
-		return len(earlier.members) == len(r.members)
+	if !d.keepsProtections {
+		return len(earlier.members) == len(d.members)
 	}
 
-	isNew := func(name string) bool { return !slices.Contains(f.required, name) }
-	rolesDiffer := rolesKnown && len(r.Secure.roleStages()) > 0 || r.Secure.runs(StageRetire) ||
-		r.Secure.runs(StageReplication) && slices.Contains(f.required, tlschange.RoleReplicas)
-	return !rolesDiffer && !slices.ContainsFunc(r.promised(), isNew) && !f.isForgotten
+	lostReplicas := s.runs(StageReplication) && d.requires(tlschange.RoleReplicas)
+	rolesDiffer := d.roles != nil && len(d.roleStages()) > 0 || s.runs(StageRetire) || lostReplicas
+	isForgotten := len(d.required) > len(d.cluster.Declared.Required) // after a restore, only the agents know some protections
+	return !rolesDiffer && !isForgotten && !slices.ContainsFunc(d.promised(), func(name string) bool { return !d.requires(name) })
 }
 
 func (r *run) needsOf(c ring.Client, impact clientImpact) []string {
 	needs := []string{}
-	if c.TLS == "" && impact.plaintext != "" || c.TLS != "" && impact.tls != "" {
+	if c.TLS == "" && impact.plaintext || c.TLS != "" && impact.tls != "" {
 		needs = append(needs, "use TLS with a client certificate")
 	}
 	if r.Secure.runs(StageLogins) && !isLoggedIn(c) {
@@ -190,43 +162,4 @@ func (r *run) needsOf(c ring.Client, impact clientImpact) []string {
 		needs = append(needs, "log in with a role of its own")
 	}
 	return needs
-}
-
-func (r *run) warnings(f facts) (out []string) {
-	warn := func(condition bool, format string, args ...any) {
-		if text := fmt.Sprintf(format, args...); condition && !slices.Contains(out, text) {
-			out = append(out, text)
-		}
-	}
-	s := r.Secure
-	warn(s.RetiresAgain, "the role cassandra is retired again at once: any client that uses it loses its access")
-	warn(!s.Alone && s.runs(StageLogins) && s.skips(StageReplication),
-		"unless system_auth is replicated in each data centre, each restart is an outage for some logins")
-	for _, m := range r.members {
-		n := f.node(m.node)
-		warn(s.runs(StageLogins) && !f.isInSmallDatacenter(m.node) && protection.LoginsNeedQuorum(m.Origin.AuthReads, n.Version),
-			"logins need two of three replicas, so two nodes down can be an outage even at ONE (docs/guides/secure.md#small-data-centres)")
-		warn(!s.Alone && s.runs(StageCertificates) && m.Origin.HasLogins() && !m.Origin.Client.AcceptsTLS(),
-			"CSM can replicate system_auth only after the nodes accept TLS; with fewer than three replicas, logins fail during that pass")
-		warn(!m.Weakened && slices.ContainsFunc(n.Migration.GetProofs().GetProofs(), isLostAuditLog),
-			"nodetool has turned off or filtered the audit log of %s; run `nodetool enableauditlog` there", resource.Last(n.Node))
-		for _, o := range n.Migration.GetDoors().GetOverrides() {
-			warn(m.Weakened, "on %s, %s", resource.Last(n.Node), o.Change)
-		}
-		warn(s.runs(StagePermissions) && exposesSystemAuth(n.Version),
-			"on Cassandra %s a role with access to all keyspaces can make itself a superuser (CVE-2025-23015); upgrade it", n.Version)
-	}
-	if blind := blindNodes(f, true); len(blind) > 0 {
-		warn(true, "the list of clients is incomplete: %s", blind[0].Message)
-	}
-	return out
-}
-
-func isLostAuditLog(p *agentv1.ProtectionProof) bool {
-	return p.Name == tlschange.AuditLogOn && p.Result == agentv1.ProtectionResult_PROTECTION_RESULT_LOST
-}
-
-func exposesSystemAuth(version string) bool {
-	v, known := release.Parse(version)
-	return known && (v.Before(release.Release{Major: 4, Minor: 1, Patch: 8}) || v.Major == 5 && v.Before(release.Release{Major: 5, Patch: 3}))
 }

@@ -1,21 +1,14 @@
 package migration
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/release"
-	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// schemaSecure is the schema number that introduces the goal Secure.
-const schemaSecure = 9750
-
-// The stages of the goal Secure.
+// The stages of the goal Secure. Three more have the names of their protections.
 const (
 	StageCertificates = "certificates"
 	StageReplication  = "replication"
@@ -25,166 +18,260 @@ const (
 	StagePermissions  = "permissions"
 	StageAudit        = "audit"
 	StageRetire       = "retire"
+	StageEndpoints    = "endpoints"
+	StageLocalLogins  = "local-logins"
 )
+
+type settings = tlschange.Settings
 
 // A stage is one result of securing a ring. Several stages may share a pass.
 type stage struct {
-	name, title, back string
+	name, title string
+	// back says how to undo the stage, unless a rollback does.
+	back string
 	// needs are the earlier stages without which this one is left out.
 	needs []string
-	// shownBy reports whether a node's settings have the result. It is nil for a result in system_auth.
-	shownBy func(tlschange.Settings) bool
+
+	// obstacle makes the stage optional: a run has it only in Spec.Doors. It says why the ring cannot have the stage, or returns "".
+	obstacle func(*draft) string
+	// isDefault reports whether a run has an optional stage without --add. It must cost no restart, and cut off no known user.
+	isDefault func(*draft) bool
+
+	// concerns is nil if the stage is for all members. It returns the first level with the stage, or 0, and from is where that is stored.
+	concerns func(*run, facts, *member) int
+	from     func(*member) *int
+	// set returns s with the stage's settings at a level, and shownBy reports whether s has the result. Both are nil for a
+	// result in system_auth.
+	set     func(r *run, s settings, level int) settings
+	shownBy func(s settings) bool
+	// writesRoles is true if a controller must log in to the ring.
+	writesRoles bool
+
+	// protections are what the cluster must keep afterwards, and attempts what each node must refuse before the run is done.
+	protections, attempts []string
+	// warn adds to the plan what the operator should know about the stage.
+	warn func(*draft, *advice)
 }
 
-const backByRestarts = "`csm migration rollback`"
+// stages are in the order in which the plan shows them. Apply stores their names and settings, so a change needs a schema number.
+var stages []stage
 
-// stages are in the order in which they end. The controllers write roles only over TLS, so those stages need certificates.
-var stages = []stage{
-	{StageCertificates, "accept TLS with certificates that CSM renews", backByRestarts, nil,
-		func(s tlschange.Settings) bool { return s == s.After(tlschange.Accept, false) }},
-	{StageReplication, "give system_auth up to three replicas in each data centre, and repair it", "ALTER KEYSPACE system_auth",
-		[]string{StageCertificates}, nil},
-	{StageSuperuser, "create a new superuser", "DROP ROLE, as another superuser", []string{StageCertificates}, nil},
-	{StageEncryption, "require mutual TLS from nodes and clients", backByRestarts, []string{StageCertificates},
-		func(s tlschange.Settings) bool { return s == s.After(tlschange.Require, false) }},
-	{StageLogins, "require logins, and give CSM and its agents their own", backByRestarts, []string{StageCertificates},
-		tlschange.Settings.HasLogins},
-	{StagePermissions, "check permissions; applications keep access to all keyspaces", backByRestarts,
-		[]string{StageCertificates, StageLogins},
-		func(s tlschange.Settings) bool {
-			return s.Access.Known() && s.Access.Authorizer != tlschange.NoPermissions
-		}},
-	{StageAudit, "log logins and changes of roles and schema", backByRestarts, nil,
-		func(s tlschange.Settings) bool { return s.Access.AuditLog }},
-	{StageRetire, "take login, rights and password from the role cassandra", "ALTER ROLE cassandra, as the new superuser",
-		[]string{StageSuperuser, StageLogins}, nil},
+// The functions in the table read the table, so Go cannot initialize it directly.
+func init() {
+	stages = []stage{{
+		name:    StageCertificates,
+		title:   "accept TLS with certificates that CSM renews",
+		set:     func(_ *run, s settings, level int) settings { return s.After(min(level, tlschange.Accept), false) },
+		shownBy: func(s settings) bool { return s == s.After(tlschange.Accept, false) },
+		warn:    (*draft).warnOfCertificates,
+	}, {
+		name:        StageReplication,
+		title:       "give system_auth up to three replicas in each data centre, and repair it",
+		back:        "ALTER KEYSPACE system_auth",
+		needs:       []string{StageCertificates}, // the controllers write roles only over TLS
+		writesRoles: true,
+		protections: []string{tlschange.RoleReplicas},
+	}, {
+		name:        StageSuperuser,
+		title:       "create a new superuser",
+		back:        "DROP ROLE, as another superuser",
+		needs:       []string{StageCertificates},
+		writesRoles: true,
+	}, {
+		name:        StageEncryption,
+		title:       "require mutual TLS from nodes and clients",
+		needs:       []string{StageCertificates},
+		set:         (*run).withEncryption,
+		shownBy:     func(s settings) bool { return s == s.After(tlschange.Require, false) },
+		protections: []string{tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.ClientTLS, tlschange.ClientCertificates},
+		attempts:    []string{tlschange.TryPlaintext, tlschange.TryNoCertificate},
+		warn:        (*draft).warnOfLoaders,
+	}, {
+		name:        StageLogins,
+		title:       "require logins, and give CSM and its agents their own",
+		needs:       []string{StageCertificates},
+		set:         inLastPass(requireLogins),
+		shownBy:     settings.HasLogins,
+		writesRoles: true,
+		protections: []string{tlschange.LoginsRequired},
+		attempts:    []string{tlschange.TryNoLogin},
+		warn:        (*draft).warnOfLogins,
+	}, {
+		name:        StagePermissions,
+		title:       "check permissions; applications keep access to all keyspaces",
+		needs:       []string{StageCertificates, StageLogins},
+		set:         inLastPass(checkPermissions),
+		shownBy:     func(s settings) bool { return s.Access.Known() && s.Access.Authorizer != tlschange.NoPermissions },
+		writesRoles: true,
+		protections: []string{tlschange.PermissionsChecked},
+		warn:        (*draft).warnOfPermissions,
+	}, {
+		name:        StageAudit,
+		title:       "log logins and changes of roles and schema",
+		set:         inLastPass(func(s *settings) { s.Access.AuditLog = true }),
+		shownBy:     func(s settings) bool { return s.Access.AuditLog },
+		protections: []string{tlschange.AuditLogOn},
+		warn:        (*draft).warnOfAudit,
+	}, {
+		name:        StageRetire,
+		title:       "take login, rights and password from the role cassandra",
+		back:        "ALTER ROLE cassandra, as the new superuser",
+		needs:       []string{StageSuperuser, StageLogins},
+		writesRoles: true,
+		protections: []string{tlschange.NoDefaultPassword},
+		attempts:    []string{tlschange.TryDefaultPassword},
+		warn:        (*draft).warnOfRetirement,
+	}, {
+		name:        tlschange.NodesOnly,
+		title:       "let the internode port trust only a CA of this cluster's nodes",
+		needs:       []string{StageEncryption},
+		obstacle:    (*draft).whyNoPeerCA,
+		isDefault:   (*draft).peerCAIsFree,
+		set:         (*run).withPeerCA,
+		shownBy:     func(s settings) bool { return s.Internode.Peers == tlschange.OnlyPeerCA },
+		protections: []string{tlschange.NodesOnly},
+		warn:        (*draft).warnOfLoaders,
+	}, {
+		name:      StageEndpoints,
+		title:     "compare each node's address with its certificate",
+		needs:     []string{StageEncryption},
+		obstacle:  (*draft).whyNoEndpoints,
+		isDefault: (*draft).endpointsAreFree,
+		set: func(r *run, s settings, level int) settings {
+			s.Internode.VerifyEndpoints = s.Internode.VerifyEndpoints || r.hasFinalStores(level)
+			return s
+		},
+		shownBy: func(s settings) bool { return s.Internode.VerifyEndpoints },
+	}, {
+		name:        tlschange.JMXClosed,
+		title:       "keep JMX local, unless it asks for a login",
+		obstacle:    func(d *draft) string { return d.cluster.Obstacle(tlschange.JMXClosed) },
+		isDefault:   func(d *draft) bool { return len(d.cluster.JMXClients()) == 0 && d.needsPass(tlschange.Require) },
+		set:         inLastPass(func(s *settings) { s.JVM.GuardJMX = true }),
+		shownBy:     func(s settings) bool { return s.JVM.GuardJMX },
+		protections: []string{tlschange.JMXClosed},
+		warn:        (*draft).warnOfJMX,
+	}, {
+		name:        tlschange.PostQuantum,
+		title:       "prefer the key exchange X25519MLKEM768 on both ports",
+		needs:       []string{StageEncryption},
+		obstacle:    func(d *draft) string { return d.cluster.Obstacle(tlschange.PostQuantum) },
+		isDefault:   func(d *draft) bool { return d.needsPass(tlschange.Require) },
+		set:         inLastPass(func(s *settings) { s.JVM.PostQuantum = true }),
+		shownBy:     func(s settings) bool { return s.JVM.PostQuantum },
+		protections: []string{tlschange.PostQuantum},
+	}, {
+		name:      StageLocalLogins,
+		title:     "keep logins working while one of two nodes is down",
+		obstacle:  (*draft).whyNoLocalLogins,
+		isDefault: (*draft).localLoginsAreFree,
+		concerns:  (*run).localLoginsFrom,
+		from:      func(m *member) *int { return &m.LocalLoginsFrom },
+		set: func(_ *run, s settings, _ int) settings {
+			s.AuthReads = authreads.OneReplica
+			return s
+		},
+	}}
 }
 
-// securing is the stored part of a run that only the goal Secure has.
-type securing struct {
-	// Skipped are the stages that the operator left out, and those that need them. Had are those that the ring had at the start.
-	Skipped, Had []string
-	// Alone is true for a ring of one node, which has no links to encrypt in a pass of their own.
-	Alone bool
-	// Stepwise is true if the run has doors, and the links used TLS at its start.
-	Stepwise bool `json:",omitempty"`
-	// Created and Covered are as in RecordMigrationRoles.
-	Created, Covered []string
-	// Canaries lists the data centres whose watch on a canary has begun, and Cleared those where it has lasted the quiet period.
-	Canaries, Cleared []string
-	// These turn true in this order. Finishing begins after the last restart.
-	RolesWritten, Finishing, RolesFinished, Proving bool
-	// RetiresAgain is true if an earlier run retired the role cassandra, and the cluster still requires that.
-	RetiresAgain bool `json:",omitempty"`
-}
-
-func checkStages(names []string) error {
-	var known []string
-	for _, s := range stages {
-		known = append(known, s.name)
+// inLastPass is for all that can cut off a client, so that each application changes once.
+func inLastPass(change func(*settings)) func(*run, settings, int) settings {
+	return func(_ *run, s settings, level int) settings {
+		if level >= tlschange.Require {
+			change(&s)
+		}
+		return s
 	}
-	for _, name := range names {
-		if !slices.Contains(known, name) {
-			return fault.New(fault.Invalid, "bad-stage", "%.40q is not a stage", name).Do("use %s", strings.Join(known, ", "))
+}
+
+func requireLogins(s *settings) {
+	if !s.HasLogins() {
+		s.Authenticator = tlschange.Passwords
+	}
+}
+
+func checkPermissions(s *settings) {
+	if s.Access.Authorizer == tlschange.NoPermissions {
+		s.Access.Authorizer = tlschange.Permissions
+	}
+}
+
+// withEncryption spares a single node the pass that only encrypts links.
+func (r *run) withEncryption(s settings, level int) settings {
+	if r.Secure.Alone && level == tlschange.Encrypt {
+		return s
+	}
+	return s.After(level, false)
+}
+
+// hasFinalStores is true from the first pass on, unless links already depend on the nodes' certificates.
+func (r *run) hasFinalStores(level int) bool {
+	return level >= tlschange.Require || level >= tlschange.Accept && !r.Secure.Stepwise
+}
+
+// withPeerCA gives a ring without TLS the peer CA with its first stores. Any other takes one step towards it in each pass.
+func (r *run) withPeerCA(s settings, level int) settings {
+	if r.hasFinalStores(level) {
+		s.Internode.Peers = tlschange.OnlyPeerCA
+	} else if !r.Secure.Alone {
+		s.Internode.Peers = max(s.Internode.Peers, tlschange.PeerTrust(level))
+	}
+	return s
+}
+
+func (x *stage) isOptional() bool { return x.obstacle != nil }
+
+func (x *stage) wayBack() string { return cmp.Or(x.back, "`csm migration rollback`") }
+
+// stageNames returns the names of the stages that match.
+func stageNames(matches func(*stage) bool) (names []string) {
+	for i := range stages {
+		if matches(&stages[i]) {
+			names = append(names, stages[i].name)
 		}
 	}
-	return nil
+	return names
 }
 
-func (m Migrations) checkUpgraded(s Spec) error {
-	if s.Goal == Secure && !m.Store.InForce(schemaSecure) {
-		return state.NotUpgraded("the controllers cannot secure a ring yet")
+// has reports whether the ring is to end with a stage's result.
+func (r *run) has(x *stage) bool {
+	if x.isOptional() {
+		return slices.Contains(r.Spec.Doors, x.name)
 	}
-	return nil
+	return r.Secure != nil && !r.Secure.skips(x.name)
 }
 
-// chooseStages decides from the members' origins which stages a new run has.
-func (r *run) chooseStages() {
-	s := &securing{Alone: len(r.members) == 1, Stepwise: len(r.Spec.Doors) > 0 && r.usesTLSLinks()}
-	for _, x := range stages {
-		switch {
-		case r.allShow(x, func(m *member) tlschange.Settings { return m.Origin }), slices.Contains(r.Spec.Seen, x.name):
-			s.Had = append(s.Had, x.name)
-		case slices.Contains(r.Spec.Skip, x.name) || slices.ContainsFunc(x.needs, s.skips):
-			s.Skipped = append(s.Skipped, x.name)
+// adds reports whether the ring lacked that result at the start.
+func (r *run) adds(x *stage) bool {
+	if x.isOptional() {
+		return r.has(x) && !r.allShow(x, 0)
+	}
+	return r.has(x) && r.Secure.runs(x.name)
+}
+
+// withStages returns the settings s as the run's stages make them for a member at a level.
+func (r *run) withStages(s settings, m *member, level int) settings {
+	for i := range stages {
+		x := &stages[i]
+		if x.set != nil && r.has(x) && (x.from == nil || *x.from(m) != 0 && level >= *x.from(m)) {
+			s = x.set(r, s, level)
 		}
 	}
-	r.Secure = s
+	return s
 }
 
-func (r *run) allShow(x stage, settingsOf func(*member) tlschange.Settings) bool {
-	return x.shownBy != nil && len(r.members) > 0 &&
-		!slices.ContainsFunc(r.members, func(m *member) bool { return !x.shownBy(settingsOf(m)) })
+// allShow reports whether the settings of all members have a stage's result at a level.
+func (r *run) allShow(x *stage, level int) bool {
+	lacks := func(m *member) bool {
+		if x.from != nil {
+			return level < *x.from(m)
+		}
+		return x.shownBy == nil || !x.shownBy(*r.settingsAt(m, level))
+	}
+	return len(r.members) > 0 && !slices.ContainsFunc(r.members, lacks)
 }
-
-func (s *securing) skips(stage string) bool { return slices.Contains(s.Skipped, stage) }
-
-// runs reports whether this migration carries out a stage.
-func (s *securing) runs(stage string) bool { return !s.skips(stage) && !slices.Contains(s.Had, stage) }
 
 // roleStages returns the stages for which a controller must log in to the ring.
-func (s *securing) roleStages() []string {
-	return slices.DeleteFunc([]string{StageReplication, StageSuperuser, StageLogins, StagePermissions, StageRetire},
-		func(stage string) bool { return !s.runs(stage) })
-}
-
-// settingsAt puts all that can cut off a client into the last pass, so that each application changes once.
-func (s *securing) settingsAt(origin tlschange.Settings, level int) tlschange.Settings {
-	pass := level
-	switch {
-	case s.skips(StageCertificates):
-		pass = 0
-	case s.skips(StageEncryption), s.Alone && level == tlschange.Encrypt:
-		pass = min(level, tlschange.Accept)
-	}
-	out := origin.After(pass, false)
-	if level < tlschange.Require {
-		return out
-	}
-	if s.runs(StageLogins) && !out.HasLogins() {
-		out.Authenticator = tlschange.Passwords
-	}
-	if s.runs(StagePermissions) && out.Access.Authorizer == tlschange.NoPermissions {
-		out.Access.Authorizer = tlschange.Permissions
-	}
-	out.Access.AuditLog = out.Access.AuditLog || s.runs(StageAudit)
-	return out
-}
-
-// lastPassTitle is a part of the plan's hash, which Apply compares, so its wording must not change.
-func (r *run) lastPassTitle() string {
-	enforced := slices.DeleteFunc([]string{StageEncryption, StageLogins, StagePermissions, StageAudit},
-		func(stage string) bool { return !r.Secure.runs(stage) })
-	if len(enforced) == 0 {
-		enforced = r.newDoors()
-	}
-	return "enforce " + strings.Join(enforced, ", ")
-}
-
-// secureBlockers returns why healthy nodes cannot go through the chosen stages.
-func (r *run) secureBlockers(f facts) (out []Reason) {
-	roleStages := r.Secure.roleStages()
-	skip := "leave out the stages that write roles: --skip " + strings.Join(roleStages, ",")
-	for i := range f.nodes {
-		n := &f.nodes[i]
-		block := func(code, message, remedy string) {
-			out = append(out, Reason{Code: code, Node: n.Node, Message: resource.Last(n.Node) + ": " + message, Remedy: remedy})
-		}
-		version, known := release.Parse(n.Version)
-		foreign := slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Theirs })
-		switch file := fileSettings(n); {
-		case !file.Access.Known():
-			block("agent", "its agent is too old to turn on logins", "upgrade the agent")
-		case !r.member(n.Node).Weakened && !runningSettings(n).Access.Known():
-			block("node-problem", "its running authorizer is unknown", "restart the node")
-		case foreign && !slices.Contains(r.Spec.Skip, StageCertificates) && (len(f.required) == 0 || r.changesSettings()):
-			block("not-adopted", "it has a certificate of another CA", "run `csm cluster adopt "+resource.Last(r.Spec.Cluster)+"` first")
-		case len(roleStages) == 0:
-		case file.HasLogins() && file.Authenticator != tlschange.Passwords:
-			block("other-authenticator", "CSM cannot write the roles of "+file.Authenticator, skip)
-		case known && version.Before(release.Release{Major: 4, Minor: 1}):
-			block("node-problem", "CSM writes roles only on Cassandra 4.1 or later", "upgrade it, or "+skip)
-		}
-	}
-	return out
+func (r *run) roleStages() []string {
+	return stageNames(func(x *stage) bool { return x.writesRoles && r.adds(x) })
 }

@@ -44,7 +44,8 @@ func Module() state.Module {
 			{Number: schemaSecure, Opens: "securing a running ring (csm cluster secure)"},
 			{Number: schemaLocalLogins, Opens: "logins that survive the loss of one of two nodes (csm cluster secure --add local-logins)"},
 			{Number: schemaUndoInOrder, Opens: "rollbacks of several migrations, newest first"},
-			{Number: schemaPatches, Opens: "securing a ring in pods by patches of its manifest (csm cluster secure --manifest)"}},
+			{Number: schemaPatches, Opens: "securing a ring in pods by patches of its manifest (csm cluster secure --manifest)"},
+			{Number: schemaEachRestart, Opens: "migrations that check the clients before each restart, and follow a ring that grows or shrinks"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, nodetarget.Since, applyStart)
 			state.HandleSince(r, nodetarget.Since, applyAdvance)
@@ -91,6 +92,11 @@ func readRuns(ctx context.Context, q state.Querier, where string, args ...any) (
 		}
 	}
 	return runs, err
+}
+
+// readHistory reads the runs of a cluster, newest first. It leaves out the ended ones of a deleted cluster of the same name.
+func readHistory(ctx context.Context, q state.Querier, cluster string) ([]*run, error) {
+	return readRuns(ctx, q, `cluster = ?1 AND (end_ms = 0 OR end_ms >= (SELECT created_ms FROM clusters WHERE name = ?1))`, cluster)
 }
 
 func scanMember(row state.Scanner) (*member, error) {

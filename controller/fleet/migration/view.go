@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -109,11 +110,9 @@ func (m Migrations) readViews(ctx context.Context, selected func(string) bool, w
 			}
 			v := r.toMigration()
 			if r.Ended == 0 {
-				f, err := r.readFactsToShow(ctx, q, m.Clock.Now())
-				if err != nil {
+				if err := r.describeProgress(ctx, q, m.Clock.Now(), &v); err != nil {
 					return nil, err
 				}
-				r.describeProgress(f, &v)
 			}
 			out = append(out, v)
 		}
@@ -149,21 +148,26 @@ func (r *run) toMigration() Migration {
 }
 
 // describeProgress adds the fields that depend on the nodes' reports. It advances r, which must be a copy.
-func (r *run) describeProgress(f facts, v *Migration) {
+func (r *run) describeProgress(ctx context.Context, q state.Querier, now time.Time, v *Migration) error {
+	f, err := readFacts(ctx, q, r.Spec, now)
+	if err != nil {
+		return err
+	}
+
 	r.followMembership(f)
 	for _, w := range rollout.Waves(f.nodes) {
 		for _, x := range w.Nodes {
-			v.Nodes = append(v.Nodes, r.describeNode(f, r.member(x.Node), f.node(x.Node)))
+			if m := r.member(x.Node); m != nil { // a run that has lost all its members admits no other
+				v.Nodes = append(v.Nodes, r.describeNode(f, m, f.node(x.Node)))
+			}
 		}
 	}
-	for _, c := range r.recentClients(f) {
-		if c.TLS == "" {
-			v.PlaintextClients = append(v.PlaintextClients, c)
-		}
-	}
+	plaintext, err := ring.PlaintextClients(ctx, q, r.Spec.Cluster)
+	v.PlaintextClients = append(v.PlaintextClients, r.recentClients(plaintext, nil)...)
 
 	waits := r.advance(f)
 	v.Awaits = append(v.Awaits, rollout.Worded(r.Spec.Cluster, r.explainEarlyPatch(f, waits))...)
+	return cmp.Or(err, *f.clientsErr)
 }
 
 func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {

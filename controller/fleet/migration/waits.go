@@ -17,10 +17,6 @@ var (
 		Doc: "A migration waits for an edit, a restart, passwords or a decision about clients. Any other lasting wait is a warning."})
 )
 
-// operatorSteps lists the reasons that are a planned part of a migration, and that only a person ends.
-var operatorSteps = []string{"edit-by-hand", "restart-by-hand", PasswordsNeeded, "clients-unknown", "plaintext-client", "tls-client",
-	"role-without-rights", "default-role-in-use", "would-weaken", applyPatch, "client-unproved", "client-avoids-canary", "jmx-client"}
-
 // Waits reports the migrations that wait for a person. The status already reports those that have halted.
 func (m Migrations) Waits(ctx context.Context) (out []health.Condition, err error) {
 	live, err := m.Live(ctx)
@@ -38,13 +34,18 @@ func (m Migration) wait(now time.Time) (health.Condition, bool) {
 			Run("csm migration resume --reason ..."), true
 	}
 
-	// These steps of the agents also follow a long, planned wait. A restart that fails halts the migration.
-	reasons := slices.DeleteFunc(slices.Clone(m.Awaits), func(r Reason) bool { return r.Code == checkingReason.Code || r.Code == "restarting" })
-	blocker := rollout.Blocker(reasons, now.Sub(m.progressTime), operatorSteps...)
+	// The agents' own steps also follow a long, planned wait, and a restart that fails halts the migration. A window or a quiet
+	// period must not hide a problem that will still be there at its end.
+	reasons := slices.DeleteFunc(slices.Clone(m.Awaits), func(r Reason) bool {
+		isUnderWay := (r.Code == checkingReason.Code || r.Code == "restarting") && r.Remedy == ""
+		return isUnderWay || isWindow(r) || r.Code == "quiet-period"
+	})
+
+	blocker := rollout.Blocker(reasons, now.Sub(m.progressTime))
 	if m.State != Running || blocker == nil {
 		return health.Condition{}, false
 	}
 
 	c := migrationWaits.On(m.Cluster, "the migration waits for an operator: %s", blocker.Message).From(m.progressTime)
-	return blocker.Advise(c.WorstIf(!slices.Contains(operatorSteps, blocker.Code)), "csm migration status"), true
+	return blocker.Advise(c.WorstIf(!blocker.NeedsPerson), "csm migration status"), true
 }

@@ -21,7 +21,7 @@ func TestWhichMigrationsWaitForAPerson(t *testing.T) {
 		{Running, "handshake-failed", time.Minute, ""},
 		{Running, "handshake-failed", time.Hour, health.Warning},
 	} {
-		m := Migration{State: tt.state, Awaits: []Reason{{Code: tt.code}}, progressTime: now.Add(-tt.waited)}
+		m := Migration{State: tt.state, Awaits: []Reason{{Code: tt.code, NeedsPerson: tt.code == "restart-by-hand"}}, progressTime: now.Add(-tt.waited)}
 		if got, _ := m.wait(now); got.Severity != tt.want {
 			t.Errorf("%s for %s: got severity %q, want %q", tt.code, tt.waited, got.Severity, tt.want)
 		}

@@ -5,14 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
-
-// schemaUndoInOrder is the schema number from which each run can be undone once the later ones are.
-const schemaUndoInOrder = 9975
 
 // keepUndoable bounds the runs that the state keeps for their way back, beyond keepMigrations.
 const keepUndoable = 40
@@ -25,13 +23,29 @@ func undoableRuns(newestFirst []*run) []*run {
 	return slices.DeleteFunc(slices.Clone(newestFirst), func(r *run) bool { return !r.isUndoable() })
 }
 
-// judgeUndo decides whether an ended run may go back. runs are those of its cluster, newest first.
+// judgeWayBack decides whether an ended run may go back.
+func (r *run) judgeWayBack(a *state.Apply, hasSuccessor bool) (superseded bool, err error) {
+	if !a.InForce(protection.Schema) {
+		return hasSuccessor, nil
+	}
+
+	runs, err := readHistory(a.Context(), a.Querier(), r.Spec.Cluster)
+	switch {
+	case err != nil:
+		return false, err
+	case !a.InForce(schemaUndoInOrder):
+		return r.judgeOnlyNewest(runs, hasSuccessor)
+	}
+	return r.judgeUndo(runs, hasSuccessor)
+}
+
+// judgeUndo lets the runs go back one by one. runs are those of its cluster, newest first.
 func (r *run) judgeUndo(runs []*run, hasSuccessor bool) (superseded bool, err error) {
 	id, undoable := resource.Last(r.name), undoableRuns(runs)
 	if !slices.ContainsFunc(runs, func(x *run) bool { return x.name == r.name }) { // its cluster was deleted
 		return true, nil
 	}
-	if i := slices.IndexFunc(runs, func(x *run) bool { return x.Ended == 0 }); i >= 0 {
+	if i := slices.IndexFunc(runs, (*run).isLive); i >= 0 {
 		return true, r.errWrongState(Back, resource.Last(runs[i].name)+" has not ended")
 	}
 
@@ -77,9 +91,7 @@ func (r *run) noteGrowth() {
 // skipUndonePasses lowers the level of an ended run to where its nodes are. A later run may have begun on a ring that had lost
 // settings, and its rollback has then undone passes of this run too.
 func (r *run) skipUndonePasses(f facts) {
-	atStart := *r
-	atStart.Level = 0
-	level := atStart.observedLevel(f)
+	level := r.highestLevel(f, runningSettings, fileSettings)
 
 	isElsewhere := func(m *member) bool {
 		n, want := f.node(m.node), r.settingsAt(m, level)
@@ -96,7 +108,7 @@ func withoutUndoable(a *state.Apply, cluster string, names []string) ([]string, 
 		return names, nil
 	}
 
-	runs, err := endedRuns(a.Context(), a.Querier(), cluster)
+	runs, err := readHistory(a.Context(), a.Querier(), cluster)
 	if err != nil {
 		return nil, fmt.Errorf("read the migrations of %s: %w", cluster, err)
 	}

@@ -6,15 +6,9 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
-
-// restoringTitle is that of pass 0, which takes weakened nodes straight back to the settings of their cluster.
-const restoringTitle = "restore the required protections"
 
 // markWeakened gives each weakened member the required protections as its origin, and a step that takes it there.
 // A ring in which no node requires TLS any more must go through the ordinary passes, or it would split.
@@ -109,34 +103,6 @@ func (r *run) weakeningReasons(f facts, m *member) []Reason {
 	if len(lost) == 0 {
 		return nil
 	}
-	return []Reason{{Code: "would-weaken", Node: m.node, Remedy: remedy,
+	return []Reason{{Code: "would-weaken", Node: m.node, NeedsPerson: true, Remedy: remedy,
 		Message: "with its present cassandra.yaml, " + resource.Last(m.node) + " would restart without " + strings.Join(lost, ", ")}}
-}
-
-// judgeWayBack keeps the way back of a run open while later ones have only restarted or repaired nodes.
-func (r *run) judgeWayBack(a *state.Apply, hasSuccessor bool) (superseded bool, err error) {
-	if in, err := state.InForce(a.Context(), a.Querier(), protection.Schema); !in {
-		return hasSuccessor, err
-	}
-
-	runs, err := readRuns(a.Context(), a.Querier(),
-		`cluster = ?1 AND (end_ms = 0 OR end_ms >= (SELECT created_ms FROM clusters WHERE name = ?1))`, r.Spec.Cluster)
-	if err == nil && a.InForce(schemaUndoInOrder) {
-		return r.judgeUndo(runs, hasSuccessor)
-	}
-
-	last := slices.IndexFunc(runs, (*run).changesSettings)
-	switch {
-	case err != nil || last < 0:
-		return hasSuccessor, err
-	case slices.ContainsFunc(runs, func(x *run) bool { return x.Ended == 0 }):
-		return true, nil
-	case runs[last].name == r.name:
-		return false, nil
-	case !r.changesSettings() && runs[last].Secure != nil && !runs[last].Back:
-		return true, fault.New(fault.Refused, "migration-state", "%s has no pass to undo", resource.Last(r.name)).
-			Do("to undo the securing, run `csm migration rollback %s -c %s --reason ...`", resource.Last(runs[last].name),
-				resource.Last(r.Spec.Cluster))
-	}
-	return hasSuccessor, nil
 }

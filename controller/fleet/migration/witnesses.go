@@ -37,7 +37,7 @@ func (r *run) stopWatching() { r.Watching, r.WitnessLook, r.WitnessAsked = false
 // needsNoNewLists reports whether the agents keep their lists of clients current, or no node can restart anyway.
 func (r *run) needsNoNewLists(f facts) bool {
 	watchesAll := r.Watching && f.allAnswered(r.Look) && !slices.ContainsFunc(r.members, f.ignoresWatch)
-	return watchesAll || r.isOutsideWindow(f)
+	return watchesAll || f.isOutsideWindow()
 }
 
 // ignoresWatch reports whether a member's agent is too old to watch.
@@ -91,7 +91,7 @@ func (r *run) witnessesAnswered(f facts) bool {
 func (r *run) refreshForRestart(f facts, next []*member, reasons []Reason) []Reason {
 	switch {
 	case slices.ContainsFunc(r.members, func(m *member) bool { return m.Until != 0 }):
-	case r.isOutsideWindow(f):
+	case f.isOutsideWindow():
 		r.stopWatching()
 		isByHand := slices.ContainsFunc(next, func(m *member) bool { return !f.node(m.node).Migration.GetHook() })
 		r.Asleep = len(reasons) == 1 && isWindow(reasons[0]) && !isByHand

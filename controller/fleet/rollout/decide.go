@@ -23,6 +23,8 @@ type Reason struct {
 	Remedy string `json:"remedy,omitempty"`
 	// Obstacle is set for readers only, never in Apply.
 	Obstacle string `json:"obstacle,omitempty" doc:"set when only an operator can end it: the code of the node's obstacle"`
+	// NeedsPerson is set by migrations, which store no reasons.
+	NeedsPerson bool `json:"needsPerson,omitempty" doc:"a migration's wait that never ends by itself"`
 	// Except is a value for a rotation's --except, or a migration's --allow-client.
 	Except string `json:"except,omitempty" doc:"the exception that ends this wait; unseen stands for an unknown number of clients"`
 	// Shown holds the code and fields from which Worded makes the message for readers.

@@ -31,7 +31,7 @@ func Blocker(reasons []Reason, waited time.Duration, needsPerson ...string) *Rea
 	}
 
 	for _, r := range reasons {
-		if r.Obstacle != "" || slices.Contains(needsPerson, r.Code) {
+		if r.NeedsPerson || r.Obstacle != "" || slices.Contains(needsPerson, r.Code) {
 			return &r
 		}
 	}

@@ -1,0 +1,207 @@
+package migration
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/release"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// safeLoginsRelease is the first release in which a role cannot map its certificate to a superuser (CVE-2026-27314).
+var safeLoginsRelease = release.Release{Major: 5, Patch: 7}
+
+func (r *run) liveBlocker() Reason {
+	return Reason{Code: "migration-runs", Remedy: "see `csm migration status`",
+		Message: fmt.Sprintf("this is the plan of %s, which is %s", resource.Last(r.name), r.State)}
+}
+
+func nodeBlocker(node, code, message, remedy string) Reason {
+	return Reason{Code: code, Node: node, Message: resource.Last(node) + ": " + message, Remedy: remedy}
+}
+
+// startBlockers returns why a migration cannot start.
+func (d *draft) startBlockers() []Reason {
+	if len(d.nodes) == 0 {
+		return []Reason{{Code: "no-nodes", Message: "no agent has joined the cluster", Remedy: "see `csm cluster join-command`"}}
+	}
+
+	out := slices.Clone(d.withoutAgent)
+	for _, m := range d.members {
+		n := d.node(m.node)
+		if why := unfitReasons(n); why != nil {
+			out = append(out, why...)
+		} else if why := d.weakeningReasons(d.facts, m); why != nil {
+			out = append(out, why...)
+		} else if message, remedy := whyUnsuited(d.Spec, n, m.Weakened); message != "" {
+			out = append(out, nodeBlocker(m.node, "node-problem", message, remedy))
+		}
+	}
+	if d.Spec.ByRack && d.whyNarrow != "" {
+		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + d.whyNarrow, Remedy: "leave out --by-rack"})
+	}
+
+	if len(out) > 0 || d.Secure == nil {
+		return out
+	}
+	for _, m := range d.members {
+		if code, message, remedy := d.whyNoStages(m); code != "" {
+			out = append(out, nodeBlocker(m.node, code, message, remedy))
+		}
+	}
+	return out
+}
+
+// whyUnsuited says why a healthy node cannot start towards the goal. message is empty if it can.
+func whyUnsuited(s Spec, n *move.Standing, weakened bool) (message, remedy string) {
+	version, known := release.Parse(n.Version)
+	switch file := fileSettings(n); {
+	case n.Version == "" && runningSettings(n) == nil:
+		return "its agent cannot see the Cassandra process", "run the agent as Cassandra's user, in its process namespace"
+	case s.Goal == Restart || weakened:
+	case !tlschange.Same(file, runningSettings(n)):
+		return "cassandra.yaml was changed after Cassandra started, so a restart may do more than the plan shows",
+			"check the file, then restart the node; `csm migration plan --goal restart` does it for the ring"
+	case s.Goal != Logins || file.Authenticator == tlschange.Certificates:
+	case !known || version.Before(safeLoginsRelease):
+		return "logins by certificate need Cassandra " + safeLoginsRelease.String() + " or later", "upgrade it, or use --goal mutual-tls"
+	case file.Authenticator != tlschange.Passwords:
+		return "logins by certificate start from " + tlschange.Passwords, "turn on passwords and create the roles first"
+	}
+	return "", ""
+}
+
+// whyNoStages says why a healthy node cannot go through the chosen stages. code is empty if it can.
+func (d *draft) whyNoStages(m *member) (code, message, remedy string) {
+	n, roleStages := d.node(m.node), d.roleStages()
+	skip := "leave out the stages that write roles: --skip " + strings.Join(roleStages, ",")
+	version, known := release.Parse(n.Version)
+	isForeign := slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Theirs })
+	needsOurs := !slices.Contains(d.Spec.Skip, StageCertificates) && (len(d.required) == 0 || d.changesSettings())
+
+	switch file := fileSettings(n); {
+	case !file.Access.Known():
+		return "agent", "its agent is too old to turn on logins", "upgrade the agent"
+	case !m.Weakened && !runningSettings(n).Access.Known():
+		return "node-problem", "its running authorizer is unknown", "restart the node"
+	case isForeign && needsOurs:
+		return "not-adopted", "it has a certificate of another CA", "run `csm cluster adopt " + resource.Last(d.Spec.Cluster) + "` first"
+	case len(roleStages) == 0:
+	case file.HasLogins() && file.Authenticator != tlschange.Passwords:
+		return "other-authenticator", "CSM cannot write the roles of " + file.Authenticator, skip
+	case known && version.Before(release.Release{Major: 4, Minor: 1}):
+		return "node-problem", "CSM writes roles only on Cassandra 4.1 or later", "upgrade it, or " + skip
+	}
+	return "", "", ""
+}
+
+// unlistedClients holds the plan of the goal Secure while an agent has yet to list its clients for the first time.
+func (d *draft) unlistedClients() []Reason {
+	isUnlisted := func(l ring.Look) bool { return l.Time.IsZero() && d.node(l.Node) != nil }
+	if d.Secure != nil && slices.ContainsFunc(d.clients().Looks, isUnlisted) {
+		return []Reason{checkingReason}
+	}
+	return nil
+}
+
+// laterBlockers returns the blockers that would appear only after a pass. Apply does not use them: Start checks them before it
+// proposes.
+func (d *draft) laterBlockers() (out []Reason) {
+	for _, node := range d.unseen { // their settings may have changed since the backup
+		out = append(out, nodeBlocker(node, "agent", "its agent has not connected since the restore", "wait for it, or restart csm-agent on the node"))
+	}
+	if len(out) > 0 || d.isLive() || slices.Contains(d.Spec.Skip, StageCertificates) {
+		return out
+	}
+
+	if d.Spec.Goal == Restart {
+		for _, n := range d.reported {
+			out = append(out, n.blockers("restart-fails")...)
+		}
+		return out
+	}
+
+	out = d.sharedStore()
+	for _, n := range d.reported {
+		out = slices.Concat(out, missingNames(n), n.blockers("migration-blocker"), n.blockers("address-changes"))
+		if !d.cluster.Declared.Requires(tlschange.ClientTLS) { // the last pass removes the option, and no gate waits for that port's clients
+			out = append(out, n.blockers("native-port-ssl")...)
+		}
+	}
+	return slices.Concat(out, d.missingHostNames(), keyConflicts(d.reported))
+}
+
+// sharedStore refuses a run that gives both ports one keystore, if another CA must sign for the CQL port.
+func (d *draft) sharedStore() []Reason {
+	isPlaintext := func(n move.Standing) bool { return isPlaintext(fileSettings(&n)) }
+	if d.signer == "" || slices.Contains(d.Spec.Doors, tlschange.NodesOnly) || !slices.ContainsFunc(d.nodes, isPlaintext) {
+		return nil
+	}
+
+	return []Reason{{Code: "cql-store-shared", Remedy: "run `csm cluster secure " + resource.Last(d.Spec.Cluster) + " --add nodes-only`",
+		Message: "without the stage nodes-only both ports share a keystore, so clients would get certificates of CSM, not of " + resource.Last(d.signer)}}
+}
+
+func isPlaintext(s *settings) bool {
+	return s != nil && !s.Internode.AcceptsTLS() && !s.Client.AcceptsTLS()
+}
+
+// blockers returns the node's findings with this code, unless the plan names a problem of the node already.
+func (n reportedNode) blockers(code string) (out []Reason) {
+	for _, f := range n.Findings {
+		if f.Code == code && n.Migration.GetProblem() == "" {
+			out = append(out, nodeBlocker(n.name, "node-problem", f.Message, f.Remedy))
+		}
+	}
+	return out
+}
+
+// missingNames blocks a node whose agent would refuse the first certificate of a port, because it lacks the port's address.
+func missingNames(n reportedNode) []Reason {
+	var needed, missing []string
+	file := tlschange.FromProto(n.Migration.GetFile())
+	if file != nil && !file.Internode.AcceptsTLS() {
+		needed = append(needed, n.ListenAddress, n.BroadcastAddress)
+	}
+	if file != nil && !file.Client.AcceptsTLS() {
+		needed = append(needed, n.RpcAddress, n.BroadcastRpcAddress)
+	}
+	for _, text := range needed {
+		a, err := netip.ParseAddr(text)
+		ip := a.Unmap().WithZone("").String()
+		if err == nil && !a.IsUnspecified() && !slices.Contains(n.names.IPs, ip) && !slices.Contains(missing, ip) {
+			missing = append(missing, ip)
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	command := n.host().Command(nodenames.Names{IPs: missing})
+	message := "its certificate would lack addresses from cassandra.yaml: " + strings.Join(missing, ", ")
+	return []Reason{nodeBlocker(n.name, "names-required", message, "run `"+command+"`")}
+}
+
+// keyConflicts names the nodes that will dial with RSA-only suites, if another node gets an elliptic-curve key.
+func keyConflicts(nodes []reportedNode) (out []Reason) {
+	getsRSA := func(f *agentv1.Finding) bool { return f.Code == "rsa-only-suites" && f.Store != "client" }
+	other := slices.IndexFunc(nodes, func(n reportedNode) bool {
+		return n.Internode != nil && !n.Internode.RsaOnly && !slices.ContainsFunc(n.Findings, getsRSA)
+	})
+	for _, n := range nodes {
+		if other >= 0 && n.Internode.GetRsaOnly() && n.Internode.Mode != "all" {
+			out = append(out, Reason{Code: "peer-needs-rsa", Node: n.name,
+				Message: fmt.Sprintf("encrypting the links would cut off %s: its cipher_suites need peers with RSA keys, "+
+					"and %s gets an elliptic-curve key",
+					resource.Last(n.name), resource.Last(nodes[other].name)),
+				Remedy: "use the same cipher_suites in server_encryption_options on all nodes, or remove the option"})
+		}
+	}
+	return out
+}

@@ -1,0 +1,156 @@
+package migration
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// readRolesFor leaves the rest of a request's time to the plan.
+const readRolesFor = 10 * time.Second
+
+// RingRoles is what system_auth holds now.
+type RingRoles struct {
+	Names []string
+	// Superusers can log in. They do not include cassandra.
+	Superusers []string
+	// DefaultRoleActive is true if cassandra can log in or is a superuser.
+	DefaultRoleActive bool
+	Replicated        bool
+}
+
+// A RoleReader reads the roles with CSM's own login. Its error is a fault.NotFound if the cluster is not connected.
+type RoleReader func(ctx context.Context, cluster string) (RingRoles, error)
+
+func isOptionalStage(name string) bool { return slices.Contains(stageNames((*stage).isOptional), name) }
+
+func (m Migrations) hasOptionalStages() bool { return m.Store.InForce(authority.SchemaPeers) }
+
+func checkSkipped(names []string) error {
+	known := stageNames(func(x *stage) bool { return !x.isOptional() })
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return fault.New(fault.Invalid, "bad-stage", "%.40q is not a stage", name).Do("use %s", strings.Join(known, ", "))
+		}
+	}
+	return nil
+}
+
+func (m Migrations) checkAdded(s Spec) error {
+	for _, name := range s.Add {
+		if !isOptionalStage(name) || slices.Contains(s.Skip, name) {
+			return fault.New(fault.Invalid, "bad-stage", "%.40q cannot be added", name).
+				Do("use one of %s, and do not skip it", strings.Join(stageNames((*stage).isOptional), ", "))
+		}
+	}
+
+	if len(s.Add) > 0 && (s.Goal != Secure || !m.hasOptionalStages()) {
+		return state.NotUpgraded("the controllers cannot add %s yet", s.Add[0])
+	}
+	return nil
+}
+
+// seeRoles returns the stages whose results system_auth already shows. If it cannot be read, it relies on the agents' attempts.
+func (d *draft) seeRoles(ctx context.Context, read RoleReader) []string {
+	wasRetired := d.requires(tlschange.NoDefaultPassword)
+	isSeen := map[string]bool{StageReplication: d.requires(tlschange.RoleReplicas), StageSuperuser: wasRetired,
+		StageRetire: wasRetired && !d.cluster.HasLost(tlschange.NoDefaultPassword)}
+
+	if read != nil {
+		ctx, cancel := context.WithTimeout(ctx, readRolesFor)
+		defer cancel()
+
+		switch roles, err := read(ctx, d.cluster.Name); {
+		case err == nil:
+			hasSuperuser := len(roles.Superusers) > 0 && (!roles.DefaultRoleActive || d.requires(tlschange.LoginsRequired))
+			d.roles = &roles
+			isSeen = map[string]bool{StageReplication: roles.Replicated, StageSuperuser: hasSuperuser, StageRetire: hasSuperuser && !roles.DefaultRoleActive}
+		case fault.Is(err, fault.NotFound): // a restore may have lost CSM's login, and a pending stage on roles makes a new one
+			isSeen[StageReplication] = false
+		}
+	}
+	return stageNames(func(x *stage) bool { return isSeen[x.name] })
+}
+
+func (f facts) requires(protection string) bool { return slices.Contains(f.required, protection) }
+
+// chooseStages decides from the members' origins which of the other stages a new run has.
+func (d *draft) chooseStages() {
+	s := &securing{Alone: len(d.members) == 1, Stepwise: len(d.Spec.Doors) > 0 && d.usesTLSLinks()}
+	d.Secure = s
+
+	for i := range stages {
+		switch x := &stages[i]; {
+		case x.isOptional():
+		case d.allShow(x, 0), slices.Contains(d.Spec.Seen, x.name):
+			s.Had = append(s.Had, x.name)
+		case slices.Contains(d.Spec.Skip, x.name), slices.ContainsFunc(x.needs, s.skips):
+			s.Skipped = append(s.Skipped, x.name)
+		}
+	}
+
+	hasRetired := func(x *run) bool {
+		return x.State == Done && slices.Contains(x.promised(), tlschange.NoDefaultPassword)
+	}
+	s.RetiresAgain = d.requires(tlschange.NoDefaultPassword) && s.runs(StageRetire) && slices.ContainsFunc(d.history, hasRetired)
+}
+
+// chooseOptionalStages sets d.chosen. The run must be resolved without any.
+func (d *draft) chooseOptionalStages() error {
+	for i := range stages {
+		x := &stages[i]
+		if !x.isOptional() {
+			continue
+		}
+
+		isAdded, obstacle := slices.Contains(d.Spec.Add, x.name), d.obstacleOf(x)
+		isUseless := x.concerns != nil && !slices.ContainsFunc(d.members, func(m *member) bool { return x.concerns(d.run, d.facts, m) != 0 })
+		// The line for the hybrid group can be there without any effect.
+		has := x.shownBy != nil && d.allShow(x, 0) && (x.name != tlschange.PostQuantum || obstacle == "" || !d.cluster.HasLost(x.name))
+		// A ring that has only begun to use the peer CA must finish, or its nodes could not link.
+		hasBegun := x.name == tlschange.NodesOnly && !has && slices.ContainsFunc(d.members, usesPeerCA)
+
+		switch {
+		case slices.Contains(d.skip, x.name) && !hasBegun, isUseless && obstacle == "":
+		case has, obstacle == "" && (isAdded || hasBegun || d.requires(x.name) || x.isDefault(d)):
+			d.chosen = append(d.chosen, x.name)
+		case isAdded:
+			return fault.New(fault.Refused, "migration-blocked", "CSM cannot add %s", x.name).Do("%s", obstacle)
+		}
+	}
+	return nil
+}
+
+func (d *draft) obstacleOf(x *stage) string {
+	if at := slices.IndexFunc(x.needs, d.Secure.skips); at >= 0 {
+		return "it needs the stage " + x.needs[at]
+	}
+	return x.obstacle(d)
+}
+
+func usesPeerCA(m *member) bool { return m.Origin.Internode.Peers != tlschange.NoPeerCA }
+
+func (d *draft) whyNoPeerCA() string {
+	for _, n := range d.nodes {
+		if slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Theirs || s.Kept }) {
+			return "finish `csm cluster adopt " + resource.Last(d.Spec.Cluster) + "` first"
+		}
+	}
+	return d.cluster.Obstacle(tlschange.NodesOnly)
+}
+
+// peerCAIsFree reports whether the peer CA comes with a pass that the run has anyway. Links that use TLS need three.
+func (d *draft) peerCAIsFree() bool {
+	if !d.usesTLSLinks() {
+		return d.needsPass(tlschange.Accept)
+	}
+	return d.Secure.Alone && d.needsPass(tlschange.Require)
+}

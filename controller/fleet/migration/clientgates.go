@@ -1,0 +1,202 @@
+package migration
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+const (
+	// allClients in run.Allowed turns off the check for clients.
+	allClients = "all"
+	// anonymous is the user of every client on a node without logins, whether or not the client has a password.
+	anonymous = "anonymous"
+
+	givePassword = "give it a role and a password (--app), and restart it"
+)
+
+// A clientImpact says which kinds of client a step may cut off. tls has the remedy, or is empty.
+type clientImpact struct {
+	plaintext bool
+	tls       string
+}
+
+// impactOnClients returns what it does to clients if these members go from one level to another.
+func (r *run) impactOnClients(members []*member, from, to int) (c clientImpact) {
+	if r.Spec.Goal == Restart {
+		return c
+	}
+
+	for _, m := range members {
+		a, b := r.settingsAt(m, from), r.settingsAt(m, to)
+		c.plaintext = c.plaintext || a.Client.AcceptsPlaintext() && !b.Client.AcceptsPlaintext()
+
+		switch {
+		case !a.Client.AcceptsTLS():
+		case !b.Client.AcceptsTLS():
+			c.tls = "move it back to plaintext"
+		case a.Client.ClientAuth != "true" && b.Client.ClientAuth == "true":
+			c.tls = "Cassandra does not show whether it has a client certificate; give it one"
+		case r.Secure != nil: // a canary shows which clients can log in
+		case a.Authenticator != b.Authenticator && b.Authenticator == tlschange.Certificates:
+			c.tls = "its certificate will be its login; map its identity with ADD IDENTITY"
+		case a.Authenticator != b.Authenticator:
+			c.tls = "it will log in by password; give it one"
+		}
+	}
+	return c
+}
+
+// consent returns the clients that the operator has agreed to lose by the settings of this pass.
+func (s step) consent() []string {
+	if s.at == beforePass {
+		return s.Allowed
+	}
+	return slices.Concat(s.Excused, s.Allowed)
+}
+
+// covers reports whether a list like run.Allowed has an address.
+func covers(allowed []string, address string) bool {
+	a, err := netip.ParseAddr(address)
+	return slices.ContainsFunc(allowed, func(network string) bool {
+		p, bad := netip.ParsePrefix(network)
+		return network == allClients || err == nil && bad == nil && p.Contains(a)
+	})
+}
+
+// refusedClients names each recent client whose kind of connection the nodes would refuse.
+func (s step) refusedClients() (out []Reason) {
+	if s.impact == (clientImpact{}) {
+		return nil
+	}
+
+	for _, c := range s.recentClients(s.clients(), s.consent()) {
+		if c.TLS == "" && s.impact.plaintext {
+			out = append(out, clientReason(c, "plaintext-client", "connects in plaintext", "move it to TLS with a certificate"))
+		} else if c.TLS != "" && s.impact.tls != "" {
+			out = append(out, clientReason(c, "tls-client", "connects with TLS", s.impact.tls))
+		}
+	}
+	return out
+}
+
+// jmxUsers holds the last pass for remote users of JMX. --add jmx is the consent to cut them off.
+func (s step) jmxUsers() (out []Reason) {
+	closesJMX := slices.Contains(s.Spec.Doors, tlschange.JMXClosed) && !s.Back && s.to == tlschange.Require
+	if !closesJMX || slices.Contains(s.Spec.Add, tlschange.JMXClosed) {
+		return nil
+	}
+
+	for _, m := range s.changing() {
+		for _, client := range s.node(m.node).Migration.GetDoors().GetJmxClients() {
+			if !covers(s.consent(), client) {
+				out = append(out, Reason{Code: "jmx-client", Node: m.node, Except: client, NeedsPerson: true,
+					Message: client + " uses the JMX port of " + resource.Last(m.node) + ", which is about to become local",
+					Remedy:  orAllow("give JMX a login (docs/guides/doors.md)", client)})
+			}
+		}
+	}
+	return out
+}
+
+// restrictsAccess reports whether the current pass turns on logins or permissions.
+func (r *run) restrictsAccess() bool {
+	s := r.Secure
+	return s != nil && !r.Back && r.Level == tlschange.Require && (s.runs(StageLogins) || s.runs(StagePermissions))
+}
+
+// addsLogins reports whether a subject begins to ask for logins.
+func (s step) addsLogins() bool {
+	isOpen := func(m *member) bool { return !m.Origin.HasLogins() }
+	return s.restrictsAccess() && s.Secure.runs(StageLogins) && slices.ContainsFunc(s.subjects, isOpen)
+}
+
+// rolesWithoutRights names the clients whose role was created after the grants were written.
+func (s step) rolesWithoutRights() (out []Reason) {
+	if !s.restrictsAccess() || !s.Secure.runs(StagePermissions) {
+		return nil
+	}
+
+	for _, c := range s.recentClients(s.clients(), s.Allowed) {
+		if isLoggedIn(c) && !slices.Contains(s.Secure.Covered, c.User) {
+			out = append(out, clientReason(c, "role-without-rights", "has a new role, which may have no permissions",
+				"run "+s.secureCommand()+" again, which grants them"))
+		}
+	}
+	return out
+}
+
+// unconfirmedClients takes the place of the canary, because all pods get logins from one patch.
+func (s step) unconfirmedClients() (out []Reason) {
+	if !s.addsLogins() {
+		return nil
+	}
+
+	for _, c := range s.recentClients(s.clients(), s.Allowed) {
+		if !isLoggedIn(c) {
+			out = append(out, clientReason(c, "client-unproved", "may have no password, and pods have no canary that could show it",
+				givePassword+"; then allow it"))
+		}
+	}
+	return out
+}
+
+// sparesDefaultRole reports whether the retirement waits for the users of the role cassandra. If the role has come back, its
+// sessions may be an intruder's, and must not keep it.
+func (s step) sparesDefaultRole() bool {
+	return s.Secure.runs(StageRetire) && !s.Secure.RetiresAgain && !slices.Contains(s.Allowed, allClients)
+}
+
+func (s step) defaultRoleUsers() (out []Reason) {
+	const code = "default-role-in-use"
+	if !s.sparesDefaultRole() {
+		return nil
+	}
+
+	for _, c := range s.recentClients(s.clients(), s.Allowed) {
+		if c.User == tlschange.DefaultRole {
+			out = append(out, clientReason(c, code, "logs in with the role that is to be retired", "give it a role of its own (--app)"))
+		}
+	}
+
+	for _, n := range s.nodes {
+		if n.Migration.GetLinks().GetUsesDefaultRole() {
+			out = append(out, Reason{Code: code, Node: n.Node, NeedsPerson: true,
+				Message: "the agent of " + resource.Last(n.Node) + " logs in as cassandra",
+				Remedy:  "remove cql.username and cql.password from its agent.yaml, and restart the agent"})
+		}
+	}
+	return out
+}
+
+// recentClients returns the clients that are not allowed, as the nodes saw them since one quiet period before the last health request.
+func (r *run) recentClients(seen ring.SeenClients, allowed []string) (out []ring.Client) {
+	since := time.UnixMilli(r.Asked).Add(-r.Spec.Quiet)
+
+	for _, c := range seen.Clients {
+		isOwn := r.Secure != nil && c.Driver == ring.ControllerDriver
+		if !c.Last.Before(since) && !isOwn && !covers(allowed, c.Address) {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+func isLoggedIn(c ring.Client) bool { return c.User != "" && c.User != anonymous }
+
+func driverOf(c ring.Client) string { return strings.TrimSpace(c.Driver + " " + c.DriverVersion) }
+
+func clientReason(c ring.Client, code, does, remedy string) Reason {
+	return Reason{Code: code, Since: c.First, Except: c.Address, NeedsPerson: true, Remedy: orAllow(remedy, c.Address),
+		Message: fmt.Sprintf("client %s (user %q, driver %q) %s", c.Address, c.User, driverOf(c), does)}
+}
+
+func orAllow(remedy, client string) string {
+	return remedy + ". To go on regardless: `csm migration resume --allow-client " + client + " --reason ...`"
+}

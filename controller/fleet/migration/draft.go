@@ -1,0 +1,183 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// A draft is a run before its start, with all that its plan is made from. Apply needs only a part of that, so the controller that
+// takes the request puts its choices into the Spec.
+type draft struct {
+	// run is the live one, if the cluster has one.
+	*run
+	// request is the Spec that the command carries.
+	request Spec
+	facts
+	// history has the runs of the cluster, newest first.
+	history []*run
+	// blockers are those that Apply finds too.
+	blockers []Reason
+
+	reported []reportedNode
+	// unseen are the nodes that count as connected only because a backup says so.
+	unseen []string
+	// signer is another CA that signs for the CQL ports, or empty.
+	signer string
+	// roles is nil if they cannot be read.
+	roles     *RingRoles
+	hostNames []hostnames.Missing
+	// skip is Spec.Skip with the optional stages. chosen are the optional stages that the run has so far.
+	skip, chosen []string
+	hasChosen    bool
+}
+
+// reportedNode holds what a node's agent last reported.
+type reportedNode struct {
+	name  string
+	names nodenames.Names
+	*agentv1.InstanceFacts
+}
+
+// readDraft reads the state and the ring, and chooses the stages of a run.
+func (m Migrations) readDraft(ctx context.Context, s Spec) (*draft, error) {
+	if s.Goal == Secure && !m.Store.InForce(schemaSecure) {
+		return nil, state.NotUpgraded("the controllers cannot secure a ring yet")
+	}
+	if err := m.checkAdded(s); err != nil {
+		return nil, err
+	}
+
+	d := &draft{skip: s.Skip}
+	s.Skip = slices.DeleteFunc(slices.Clone(s.Skip), isOptionalStage)
+	if err := m.Store.View(ctx, func(ctx context.Context, q state.Querier) error { return d.read(ctx, q, s, m.Clock.Now()) }); err != nil {
+		return nil, err
+	}
+
+	if s.Goal == Secure && d.keepsProtections {
+		s.Seen = d.seeRoles(ctx, m.ReadRoles)
+	}
+	if d.resolve(s); s.Goal != Secure || d.isLive() || !m.hasOptionalStages() {
+		return d, nil
+	}
+
+	if !slices.Contains(d.skip, StageEndpoints) {
+		d.hostNames = findHostNames(d.reported)
+		if err := m.HostNames.Confirm(ctx, d.hostNames); err != nil {
+			return nil, err
+		}
+	}
+	if err := d.chooseOptionalStages(); err != nil {
+		return nil, err
+	}
+
+	s.Doors, d.hasChosen = d.chosen, true
+	d.resolve(s)
+	return d, nil
+}
+
+// readForApply reads what resolve needs.
+func (d *draft) readForApply(ctx context.Context, q state.Querier, s Spec, now time.Time) (err error) {
+	if d.rules, err = readRules(ctx, q); err != nil {
+		return err
+	}
+	if err := s.check(d.secures); err != nil {
+		return err
+	}
+	if found, err := state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM clusters WHERE name = ?`, s.Cluster).Scan(new(int))); !found {
+		return cmp.Or(err, record.NoCluster(s.Cluster))
+	}
+
+	if d.facts, err = readFacts(ctx, q, s, now); err != nil {
+		return err
+	}
+	d.history, err = readHistory(ctx, q, s.Cluster)
+	return err
+}
+
+func (d *draft) read(ctx context.Context, q state.Querier, s Spec, now time.Time) (err error) {
+	if err := d.readForApply(ctx, q, s, now); err != nil {
+		return err
+	}
+	if d.clients(); *d.clientsErr != nil { // the draft outlives q
+		return fmt.Errorf("read the clients of %s: %w", s.Cluster, *d.clientsErr)
+	}
+
+	const agents = `FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.cluster = ?`
+	d.reported, err = state.Collect(ctx, q, scanReportedNode, `SELECT n.name, n.names, n.instance `+agents+` AND g.state <> ? ORDER BY n.name`,
+		s.Cluster, record.Revoked)
+	if err != nil {
+		return fmt.Errorf("read the reports of %s: %w", s.Cluster, err)
+	}
+
+	restore, err := restored.Read(ctx, q)
+	if err == nil && restore.Index != 0 {
+		d.unseen, err = state.Collect(ctx, q, state.Text, `SELECT n.name `+agents+` AND g.connected = 1 AND g.transition_ms < ? ORDER BY n.name`,
+			s.Cluster, restore.Time.UnixMilli())
+	}
+	if err != nil {
+		return fmt.Errorf("read the agents since the restore: %w", err)
+	}
+
+	choice, err := orders.ReadChoice(ctx, q, s.Cluster)
+	d.signer = choice.Authority
+	return err
+}
+
+func scanReportedNode(r state.Scanner) (reportedNode, error) {
+	n := reportedNode{InstanceFacts: &agentv1.InstanceFacts{}}
+	var encoded []byte
+	var names string
+
+	err := r.Scan(&n.name, &names, &encoded)
+	if err == nil {
+		n.names, err = nodenames.FromColumn(names)
+	}
+	if err != nil {
+		return n, err
+	}
+	return n, proto.Unmarshal(encoded, n.InstanceFacts)
+}
+
+// resolve sets the run that a Spec gives on this ring, and its blockers. It is pure.
+func (d *draft) resolve(s Spec) {
+	d.request = s
+	if at := slices.IndexFunc(d.history, (*run).isLive); at >= 0 {
+		d.run = d.history[at]
+		d.followMembership(d.facts)
+		d.blockers = []Reason{d.liveBlocker()}
+		return
+	}
+
+	d.run = &run{Spec: s}
+	for i := range d.nodes {
+		m := &member{node: d.nodes[i].Node, Done: true}
+		if file := fileSettings(&d.nodes[i]); file != nil {
+			m.Origin = *file
+		}
+		if s.Goal != Secure && (s.Goal != Restart || !d.keepsProtections) { // the other goals must store and decide what older controllers do
+			m.Origin.Access, m.Origin.AuthReads = tlschange.Access{}, ""
+		}
+		d.members = append(d.members, m)
+	}
+
+	if s.Goal == Secure {
+		d.markWeakened(d.facts)
+		d.chooseStages()
+		d.placeStages(d.facts)
+	}
+	d.blockers = d.startBlockers()
+}

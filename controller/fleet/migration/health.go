@@ -1,0 +1,69 @@
+package migration
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+)
+
+const (
+	// minHealthPause is the shortest pause between two health requests. The pause grows to ring.HealthRequestInterval while the migration
+	// makes no progress.
+	minHealthPause = time.Second
+	// healthValidFor is how long the answers to a health request stay valid.
+	healthValidFor = 2 * ring.HealthRequestInterval
+)
+
+// requestHealth requests a health check of the ring.
+func (r *run) requestHealth(f facts) { r.Look, r.Asked = f.index, f.now.UnixMilli() }
+
+// hasRecentRequest reports whether the run has a health request that is younger than healthValidFor.
+func (r *run) hasRecentRequest(f facts) bool {
+	return r.Look != 0 && f.now.Sub(time.UnixMilli(r.Asked)) < healthValidFor
+}
+
+// hasNewAnswers reports whether all agents have answered such a request.
+func (r *run) hasNewAnswers(f facts) bool { return r.hasRecentRequest(f) && f.allAnswered(r.Look) }
+
+// unrelatedToHealth lists the reasons that a new health check cannot resolve. Requesting one would only delay the next restart.
+var unrelatedToHealth = []string{"preparing", "edit-by-hand", "restart-by-hand", "other-moves", "other-unproved", "window", "frozen",
+	PasswordsNeeded, applyPatch, podsRestart}
+
+// refreshHealth requests a new health check if the last one is old, or if it is answered and a new one may resolve a reason. It
+// requests none while a node may be restarting. It returns reasons unchanged.
+func (r *run) refreshHealth(f facts, reasons []Reason) []Reason {
+	if slices.ContainsFunc(r.members, func(m *member) bool { return m.Until != 0 }) {
+		return reasons
+	}
+	if r.isRequestDue(f, reasons, r.Asked, f.healthInterval(), f.allAnswered(r.Look)) {
+		r.requestHealth(f)
+	}
+	return reasons
+}
+
+// isRequestDue reports whether the health request of the time asked must be repeated.
+func (r *run) isRequestDue(f facts, reasons []Reason, asked int64, interval time.Duration, isAnswered bool) bool {
+	age := f.now.Sub(time.UnixMilli(asked))
+	pause := max(f.now.Sub(time.UnixMilli(r.Progress))/8, minHealthPause)
+	helps := slices.ContainsFunc(reasons, func(x Reason) bool { return !slices.Contains(unrelatedToHealth, x.Code) })
+	return age >= interval || helps && age >= pause && isAnswered
+}
+
+var checkingReason = Reason{Code: "checking", Message: "waiting for the agents to check the ring"}
+
+func (f facts) isOutsideWindow() bool { return f.sparesRing && len(f.window) > 0 }
+
+// refreshInWindow is refreshHealth for a step that leads to a restart. Outside the windows only a quiet period goes on, because it
+// must see the clients of every hour.
+func (s step) refreshInWindow(reasons []Reason) []Reason {
+	if !s.isOutsideWindow() || s.watch != nil && s.watch.period > 0 {
+		return s.refreshHealth(s.facts, reasons)
+	}
+
+	s.stopWatching()
+	reasons = slices.DeleteFunc(reasons, func(x Reason) bool { return x == checkingReason || isWindow(x) })
+	return append(reasons, s.window...)
+}
+
+func isWindow(x Reason) bool { return x.Code == "window" }

@@ -1,0 +1,104 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Until an upgrade is finalized, Apply must decide exactly as the other controllers do. This file has what only that needs.
+
+// The schema numbers that have changed a decision.
+const (
+	// schemaPeerGates compares a node's next settings with those that its peers run.
+	schemaPeerGates = 9670
+	// schemaSecure introduces the goal Secure, and schemaLocalLogins its stage of that name.
+	schemaSecure, schemaLocalLogins = 9750, 9960
+	// schemaUndoInOrder lets each run be undone once the later ones are.
+	schemaUndoInOrder = 9975
+	// schemaPatches gives a pod no step, and asks for a patch of its manifest instead.
+	schemaPatches = 10020
+	// schemaEachRestart judges clients and links before each restart, follows the size of the ring, and hashes no words.
+	schemaEachRestart = 10040
+)
+
+// rules say which schema numbers are in force.
+type rules struct {
+	checksPeers, secures, keepsProtections, seesAuthReads, sparesRing, patchesPods, judgesEachRestart bool
+}
+
+func readRules(ctx context.Context, q state.Querier) (r rules, err error) {
+	for number, isInForce := range map[int]*bool{schemaPeerGates: &r.checksPeers, schemaSecure: &r.secures, protection.Schema: &r.keepsProtections,
+		schemaLocalLogins: &r.seesAuthReads, ring.SchemaChanges: &r.sparesRing, schemaPatches: &r.patchesPods, schemaEachRestart: &r.judgesEachRestart} {
+		if *isInForce, err = state.InForce(ctx, q, number); err != nil {
+			return r, fmt.Errorf("read the schema: %w", err)
+		}
+	}
+	return r, nil
+}
+
+// hideAuthReads removes an option from the reports that earlier controllers do not see.
+func (f *facts) hideAuthReads() {
+	for i := 0; i < len(f.nodes) && !f.seesAuthReads; i++ {
+		reported := proto.CloneOf(f.nodes[i].Migration) // other readers share it
+		for _, s := range []*agentv1.TLSSettings{reported.GetFile(), reported.GetRunning()} {
+			if s != nil {
+				s.AuthReads = ""
+			}
+		}
+		f.nodes[i].Migration = reported
+	}
+}
+
+// checkWayBack refuses a rollback that would cut off a node, for as long as Apply does not check that.
+func (m Migrations) checkWayBack(ctx context.Context, name string) error {
+	if m.Store.InForce(schemaPeerGates) {
+		return nil
+	}
+
+	return m.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		r, err := readRun(ctx, q, name)
+		if err != nil || r.Back {
+			return err
+		}
+		f, err := readFacts(ctx, q, r.Spec, m.Clock.Now())
+		if err != nil {
+			return err
+		}
+
+		r.followMembership(f)
+		r.Back, f.checksPeers = true, true
+		if next, more := r.nextLevel(); more {
+			if lost := r.stepTo(f, next).lostLinks(); len(lost) > 0 {
+				return state.NotUpgraded("%s", lost[0].Message)
+			}
+		}
+		return nil
+	})
+}
+
+// judgeOnlyNewest is judgeUndo before schemaUndoInOrder. It keeps the way back open while later runs have only restarted nodes.
+func (r *run) judgeOnlyNewest(runs []*run, hasSuccessor bool) (superseded bool, err error) {
+	switch last := slices.IndexFunc(runs, (*run).changesSettings); {
+	case last < 0:
+		return hasSuccessor, nil
+	case slices.ContainsFunc(runs, (*run).isLive):
+		return true, nil
+	case runs[last].name == r.name:
+		return false, nil
+	case !r.changesSettings() && runs[last].Secure != nil && !runs[last].Back:
+		return true, fault.New(fault.Refused, "migration-state", "%s has no pass to undo", resource.Last(r.name)).
+			Do("to undo the securing, run `csm migration rollback %s -c %s --reason ...`", resource.Last(runs[last].name),
+				resource.Last(r.Spec.Cluster))
+	}
+	return hasSuccessor, nil
+}

@@ -1,0 +1,165 @@
+package migration
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// unfitNodes lets a pass of the way back begin, so that the other nodes can be prepared.
+func (s step) unfitNodes() (out []Reason) {
+	if s.at == beforePass && s.Back {
+		return nil
+	}
+
+	for _, m := range s.subjects {
+		out = append(out, unfitReasons(s.node(m.node))...)
+	}
+	return out
+}
+
+// unfitReasons returns why a node cannot take a step now.
+func unfitReasons(n *move.Standing) []Reason {
+	r := Reason{Code: "agent", Node: n.Node, Message: rollout.WhyUnable(*n), Remedy: "see `csm node get " + resource.Short(n.Node) + "`"}
+	switch {
+	case r.Message != "" && n.Mode != "manage":
+		r.Remedy = "run `csm-agent mode manage` on the node"
+	case r.Message != "" && !n.Connected:
+		r.Remedy = agentAwayRemedy
+	case r.Message != "":
+	case n.Migration == nil:
+		r.Message, r.Remedy = "its agent is too old, or cannot read cassandra.yaml", "upgrade the agent; "+r.Remedy
+	case n.Migration.Problem != "":
+		r.Code, r.Message, r.Remedy = "node-problem", n.Migration.Problem, ""
+	case !n.Running:
+		r.Code, r.Message, r.Remedy = "not-running", "Cassandra is not running", "start it, or take it out with `csm node remove`"
+	default:
+		return nil
+	}
+	r.Message = resource.Last(n.Node) + ": " + r.Message
+	return []Reason{r}
+}
+
+const agentAwayRemedy = "start its agent; if the host is lost, run `csm node replace` or `csm node remove`"
+
+func (s step) frozenNodes() (out []Reason) {
+	for _, m := range s.subjects {
+		if freeze := s.frozen[m.node]; freeze != "" {
+			out = append(out, Reason{Code: "frozen", Node: m.node, Message: resource.Last(m.node) + ": " + freeze})
+		}
+	}
+	return out
+}
+
+func (s step) weakerFiles() (out []Reason) {
+	for _, m := range s.subjects {
+		out = append(out, s.weakeningReasons(s.facts, m)...)
+	}
+	return out
+}
+
+func (s step) unpreparedNodes() (out []Reason) {
+	for _, m := range s.subjects {
+		n, name := s.node(m.node), resource.Last(m.node)
+
+		switch phase := phaseOf(m, n); {
+		case phase == agentv1.StepPhase_STEP_PHASE_READY:
+		case phase == agentv1.StepPhase_STEP_PHASE_EDITING && !n.Migration.ManageYaml:
+			var lines []string
+			for _, c := range s.missingChanges(m, n) {
+				lines = append(lines, c.String())
+			}
+			out = append(out, Reason{Code: "edit-by-hand", Node: m.node, NeedsPerson: true,
+				Message: fmt.Sprintf("cassandra.yaml of %s needs %s", name, strings.Join(lines, "; ")),
+				Remedy:  "change the file, and do not restart yet; or set manage_yaml: true in agent.yaml"})
+		case phase != agentv1.StepPhase_STEP_PHASE_UNSPECIFIED && n.Migration.Detail != "":
+			out = append(out, Reason{Code: "preparing", Node: m.node, Message: "preparing " + name + ": " + n.Migration.Detail})
+		default:
+			out = append(out, Reason{Code: "preparing", Node: m.node, Message: "preparing " + name})
+		}
+	}
+	return out
+}
+
+// membersWithoutAgent lets the way back begin as long as the nodes keep dialling with TLS, which any member accepts.
+func (s step) membersWithoutAgent() []Reason {
+	givesUpTLS := s.checksPeers && s.to < tlschange.Encrypt
+	if s.at == beforePass && s.Back && !givesUpTLS {
+		return nil
+	}
+	return s.withoutAgent
+}
+
+// unsettledRing has the gates that migrations share with rollouts: a member is down, joins or renews, or the cluster is frozen.
+func (s step) unsettledRing() []Reason { return s.rolloutGates }
+
+func (s step) closedWindow() []Reason { return s.window }
+
+// unplannedOutages holds the restarts in a data centre that has lost its third node, because the plan has promised a quorum there.
+func (s step) unplannedOutages() (out []Reason) {
+	for _, m := range s.subjects {
+		if m.KeepsQuorum && s.isInSmallDatacenter(m.node) && len(s.withoutAgent) == 0 {
+			return []Reason{{Code: "outage-unplanned", Node: m.node, NeedsPerson: true,
+				Message: "a node has left since the plan: " + restartOutage(s.facts, m),
+				Remedy:  "add a node, or run `csm migration resume --reason ...` to accept the outage"}}
+		}
+	}
+	return nil
+}
+
+// oldAnswers holds a step that rests on the agents' lists of clients or links. The way back rests on what each member runs, which a
+// restored state does not know until they have answered.
+func (s step) oldAnswers() []Reason {
+	needsAnswers := s.watch != nil && !s.watch.isPassive
+	if s.at == beforePass {
+		needsAnswers = needsAnswers || s.Back && s.checksPeers || s.tightensLinks() && s.to > tlschange.Accept
+	}
+
+	if needsAnswers && !s.hasNewAnswers(s.facts) {
+		return []Reason{checkingReason}
+	}
+	return nil
+}
+
+// unhealthyRing counts only the answers since the last restart.
+func (s step) unhealthyRing() []Reason {
+	if s.at == beforeRestart && s.asksWitnesses(s.facts) {
+		return s.witnessReasons(s.facts, s.subjects)
+	}
+	if !s.hasRecentRequest(s.facts) {
+		return []Reason{checkingReason}
+	}
+
+	// Two answers are enough for a reload. A restart waits for all of them, because any member may have begun a repair.
+	out := holdsSince(s.facts, s.subjects, s.Look)
+	if len(out) == 0 && !s.allAnswered(s.Look) {
+		return []Reason{checkingReason}
+	}
+	return out
+}
+
+// holdsSince returns what the answers to some health requests, and to all later ones, have against a restart of these nodes.
+func holdsSince(f facts, next []*member, looks ...uint64) (out []Reason) {
+	for _, look := range looks {
+		weighed := f.health.Weigh(ring.Need{Look: look})
+		for _, m := range next {
+			for _, h := range weighed.Holds(m.node) {
+				x := Reason{Code: h.Code, Message: h.Text, Shown: h.Shown}
+				if h.Code == "health-unknown" {
+					x = checkingReason
+				}
+				if !slices.Contains(out, x) {
+					out = append(out, x)
+				}
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,192 @@
+package migration
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/release"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// advice is what a person should decide before the start, and the side effects that need no decision. Each text stands once.
+type advice struct{ warnings, notes []string }
+
+func (a *advice) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(a.warnings, text) {
+		a.warnings = append(a.warnings, text)
+	}
+}
+
+func (a *advice) note(text string) {
+	if !slices.Contains(a.notes, text) {
+		a.notes = append(a.notes, text)
+	}
+}
+
+// advise returns the advice for a plan of the goal Secure.
+func (d *draft) advise(p MigrationPlan) advice {
+	a := advice{warnings: append([]string{}, p.Outages...)}
+	for i := range stages {
+		if x := &stages[i]; x.warn != nil && d.adds(x) {
+			x.warn(d, &a)
+		}
+	}
+
+	for _, m := range d.members {
+		d.warnOfNode(m, &a)
+	}
+	if blind := blindNodes(d.facts, true); len(blind) > 0 {
+		a.warn("the list of clients is incomplete: %s", blind[0].Message)
+	}
+
+	for _, door := range d.cluster.OpenDoors() {
+		if !slices.Contains(d.Spec.Doors, door.Name) {
+			a.warn("stays open: %s; %s", door.Message, door.Remedy)
+		}
+	}
+	if p.editsScript() {
+		a.warn("CSM appends to cassandra-env.sh, so a package upgrade keeps the old script, and a new Cassandra may not start with it. "+
+			"At each upgrade install the package's script, then run `csm protection repair %s` "+
+			"(docs/guides/doors.md#upgrade-the-cassandra-package)", resource.Last(p.Cluster))
+	}
+
+	if d.roles == nil && len(d.Spec.Seen) > 0 {
+		a.warn("CSM cannot read the roles now, so it relies on the agents' last attempts to log in")
+	}
+	if why := d.whyEndpointsLeftOut(); why != "" {
+		a.warn("the stage endpoints is left out: %s", why)
+	}
+	return a
+}
+
+func (d *draft) warnOfNode(m *member, a *advice) {
+	facts, name := d.node(m.node).Migration, resource.Last(m.node)
+	isLostAuditLog := func(p *agentv1.ProtectionProof) bool {
+		return p.Name == tlschange.AuditLogOn && p.Result == agentv1.ProtectionResult_PROTECTION_RESULT_LOST
+	}
+
+	if m.Weakened {
+		for _, o := range facts.GetDoors().GetOverrides() {
+			a.warn("on %s, %s", name, o.Change)
+		}
+	} else if slices.ContainsFunc(facts.GetProofs().GetProofs(), isLostAuditLog) {
+		a.warn("nodetool has turned off or filtered the audit log of %s; run `nodetool enableauditlog` there", name)
+	}
+}
+
+func (p MigrationPlan) editsScript() bool {
+	isInScript := func(c tlschange.KeyChange) bool { return c.Section == tlschange.EnvFile }
+	edits := func(n PlannedNode) bool { return !n.Pod && slices.ContainsFunc(n.Changes, isInScript) }
+	return slices.ContainsFunc(p.Passes, func(pass PlannedPass) bool { return slices.ContainsFunc(pass.Nodes, edits) })
+}
+
+func (d *draft) warnOfCertificates(a *advice) {
+	for _, m := range d.members {
+		if m.Origin.Client.AcceptsTLS() {
+			continue
+		}
+
+		if m.Origin.HasLogins() && !d.Secure.Alone {
+			a.warn("CSM can replicate system_auth only after the nodes accept TLS; with fewer than three replicas, logins fail during that pass")
+		}
+		if d.signer != "" {
+			a.warn("the first restarts wait until %[1]s has signed for the CQL ports, and clients must trust its root; "+
+				"after the start, `csm ca orders %[1]s` shows the requests", resource.Last(d.signer))
+		}
+	}
+}
+
+func (d *draft) warnOfLoaders(a *advice) {
+	a.note("sstableloader and Medusa's restore with it need new settings (docs/guides/doors.md#load-sstables)")
+}
+
+func (d *draft) warnOfLogins(a *advice) {
+	if !d.Secure.Alone && d.Secure.skips(StageReplication) {
+		a.warn("unless system_auth is replicated in each data centre, each restart is an outage for some logins")
+	}
+
+	for _, m := range d.members {
+		if !d.isInSmallDatacenter(m.node) && protection.LoginsNeedQuorum(m.Origin.AuthReads, d.node(m.node).Version) {
+			a.warn("logins need two of three replicas, so two nodes down can be an outage even at ONE (docs/guides/secure.md#small-data-centres)")
+		}
+	}
+	d.warnOfLostSuperuser(a)
+}
+
+func (d *draft) warnOfPermissions(a *advice) {
+	for _, n := range d.nodes {
+		v, known := release.Parse(n.Version)
+		isOld := v.Before(release.Release{Major: 4, Minor: 1, Patch: 8}) || v.Major == 5 && v.Before(release.Release{Major: 5, Patch: 3})
+		if known && isOld {
+			a.warn("on Cassandra %s a role with access to all keyspaces can make itself a superuser (CVE-2025-23015); upgrade it", n.Version)
+		}
+	}
+	d.noteLostRights(a)
+}
+
+func (d *draft) warnOfRetirement(a *advice) {
+	if d.Secure.RetiresAgain {
+		a.warn("the role cassandra is retired again at once: any client that uses it loses its access")
+	} else {
+		d.warnOfLostSuperuser(a)
+	}
+}
+
+func (d *draft) warnOfLostSuperuser(a *advice) {
+	if d.warnOfFindings("guardrails", a) {
+		a.warn("clients stop being superusers, so these guardrails begin to refuse their statements; see docs/guides/guardrails.md")
+	}
+	d.noteLostRights(a)
+}
+
+func (d *draft) noteLostRights(a *advice) {
+	if len(d.applications()) > 0 || len(blindNodes(d.facts, true)) > 0 {
+		a.note("applications need a grant to change functions or roles, and to read system tables that drivers do not read; " +
+			"only superusers change triggers")
+	}
+}
+
+func (d *draft) warnOfAudit(a *advice) {
+	if !d.warnOfFindings("audit-retention", a) {
+		a.note("the audit log keeps about 204 days with roll_cycle: DAILY, which a current agent writes and " +
+			"`--out-dir` exports; without it, 8 days")
+	}
+}
+
+func (d *draft) warnOfJMX(a *advice) {
+	if !slices.ContainsFunc(d.cluster.OpenDoors(), func(door protection.OpenDoor) bool { return door.Name == tlschange.JMXClosed }) {
+		return
+	}
+
+	users := "CSM has seen none, but misses short connections"
+	if clients := d.cluster.JMXClients(); len(clients) > 0 {
+		users = "CSM has seen " + strings.Join(clients, ", ")
+	}
+	a.warn("JMX becomes local, which cuts off remote tools such as Reaper (%s); tools on a node must use 127.0.0.1; `--skip jmx` leaves it open", users)
+}
+
+// warnOfFindings adds each different message of a code once, with its nodes. It reports whether there is one.
+func (d *draft) warnOfFindings(code string, a *advice) bool {
+	names := map[string][]string{}
+	for _, n := range d.reported {
+		for _, f := range n.GetFindings() {
+			if f.Code == code {
+				names[f.Message] = append(names[f.Message], resource.Last(n.name))
+			}
+		}
+	}
+
+	for _, message := range slices.Sorted(maps.Keys(names)) {
+		where := names[message][0]
+		if more := len(names[message]) - 1; more > 0 {
+			where += fmt.Sprintf(" and %d more", more)
+		}
+		a.warn("on %s, %s", where, message)
+	}
+	return len(names) > 0
+}

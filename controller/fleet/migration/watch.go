@@ -1,0 +1,133 @@
+package migration
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	// maxListingGap is the longest gap in the agents' client lists that does not restart the quiet period. It is long enough for
+	// a node's restart or a change of leader.
+	maxListingGap = 10 * time.Minute
+	// maxConnections is the most CQL connections that an agent reads (see agent/survey).
+	maxConnections = 10_000
+)
+
+// A watch says how the agents must have listed their clients before a step.
+type watch struct {
+	withTLS bool
+	// period is how long, and before names the step for people.
+	period time.Duration
+	before string
+	// isPassive is true if the lists that the agents have sent are enough.
+	isPassive bool
+	// datacenter is that of the node whose logins the step turns on, and hasCanary is true if another one there has them.
+	datacenter string
+	hasCanary  bool
+}
+
+// planWatch returns nil if no client matters to the step.
+func (s step) planWatch() *watch {
+	refuses := s.impact != clientImpact{} && !slices.Contains(s.consent(), allClients)
+	restricts := s.restrictsAccess() && !slices.Contains(s.Allowed, allClients)
+	w := &watch{withTLS: true}
+
+	switch {
+	case s.at == beforeRetire && s.sparesDefaultRole():
+		w.before = "the role cassandra is retired"
+		// Where a canary was watched, it has shown the clients' roles.
+		if slices.ContainsFunc(s.nodes, func(n move.Standing) bool { return !slices.Contains(s.Secure.Canaries, n.Datacenter) }) {
+			w.period = s.Spec.Quiet
+		}
+	case s.at == beforePass && refuses:
+		w.withTLS, w.period, w.before = s.impact.tls != "", s.Spec.Quiet, fmt.Sprint("pass ", s.position(s.passTo(s.to)))
+	case s.at&(beforeEdit|beforePatch) == 0:
+		return nil
+	case s.at == beforePatch && restricts:
+		w.isPassive, w.before = !s.addsLogins(), "the pods ask for logins"
+		if s.addsLogins() && s.impactOnClients(s.members, s.from, s.to) == (clientImpact{}) { // or the pass has begun with a watch
+			w.period = s.Spec.Quiet
+		}
+	case restricts:
+		s.planCanary(w)
+		w.isPassive = w.period == 0 && s.needsNoNewLists(s.facts)
+	case refuses:
+		w.withTLS, w.isPassive = s.impact.tls != "", s.needsNoNewLists(s.facts)
+	default:
+		return nil
+	}
+	return w
+}
+
+// keepWatch notes for how long all agents have listed their clients.
+func (s step) keepWatch() {
+	w, r := s.watch, s.run
+	if w == nil {
+		return
+	}
+
+	if w.hasCanary && !slices.Contains(r.Secure.Canaries, w.datacenter) {
+		r.Secure.Canaries, r.Watched, r.Listed = append(r.Secure.Canaries, w.datacenter), 0, 0
+	}
+	if w.isPassive || len(blindNodes(s.facts, w.withTLS)) > 0 || !r.hasNewAnswers(s.facts) {
+		return
+	}
+
+	if r.Asked-r.Listed > maxListingGap.Milliseconds() {
+		r.Watched = r.Asked
+	}
+	r.Listed = r.Asked
+
+	if s.at == beforeEdit && w.period > 0 && len(s.unwatchedClients()) == 0 {
+		r.Secure.Cleared = append(r.Secure.Cleared, w.datacenter)
+	}
+}
+
+// unwatchedClients holds a step until all agents have listed their clients for the period of its watch.
+func (s step) unwatchedClients() []Reason {
+	w := s.watch
+	if w == nil {
+		return nil
+	}
+	if blind := blindNodes(s.facts, w.withTLS); len(blind) > 0 || w.isPassive {
+		return blind
+	}
+
+	switch {
+	case s.Listed == 0 || s.now.Sub(time.UnixMilli(s.Listed)) > maxListingGap:
+		return []Reason{checkingReason}
+	case s.Listed-s.Watched < w.period.Milliseconds():
+		return []Reason{{Code: "quiet-period", Until: time.UnixMilli(s.Watched).Add(w.period).UTC(),
+			Message: fmt.Sprintf("watching the clients for %s before %s", w.period, w.before)}}
+	}
+	return nil
+}
+
+// blindNodes returns a reason for each node that cannot list all the clients that a step may cut off.
+func blindNodes(f facts, withTLS bool) (out []Reason) {
+	for _, l := range f.clients().Looks {
+		n, why := f.node(l.Node), l.Unseen
+		remedy := "see `cql` in agent.yaml. To go on without this check: `csm migration resume --allow-client all --reason ...`"
+
+		switch {
+		case n == nil:
+			continue
+		case !n.Connected:
+			why, remedy = "its agent is not connected", agentAwayRemedy
+		case l.Truncated && (withTLS || n.Connections >= maxConnections): // an agent reports plaintext clients first
+			why = "it has more clients than its agent reports"
+		case !n.Running:
+			remedy = "start it, or take it out with `csm node remove`"
+		}
+
+		if why != "" {
+			out = append(out, Reason{Code: "clients-unknown", Node: l.Node, Except: allClients, NeedsPerson: true,
+				Message: fmt.Sprintf("%s cannot list its clients: %s", resource.Last(l.Node), why), Remedy: remedy})
+		}
+	}
+	return out
+}
