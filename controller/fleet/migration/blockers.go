@@ -2,12 +2,11 @@ package migration
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/release"
@@ -123,16 +122,20 @@ func (d *draft) laterBlockers() (out []Reason) {
 
 	if d.Spec.Goal == Restart {
 		for _, n := range d.reported {
-			out = append(out, n.blockers("restart-fails")...)
+			out = append(out, findings(n, "restart-fails")...)
 		}
 		return out
 	}
 
 	out = d.sharedStore()
 	for _, n := range d.reported {
-		out = slices.Concat(out, missingNames(n), n.blockers("migration-blocker"), n.blockers("address-changes"))
+		if addresses, command := n.LackingAddresses(); addresses != "" {
+			out = append(out, nodeBlocker(n.Name, "names-required", "its certificate would lack addresses from cassandra.yaml: "+addresses, "run `"+command+"`"))
+		}
+
+		out = slices.Concat(out, findings(n, "migration-blocker"), findings(n, "address-changes"))
 		if !d.cluster.Declared.Requires(tlschange.ClientTLS) { // the last pass removes the option, and no gate waits for that port's clients
-			out = append(out, n.blockers("native-port-ssl")...)
+			out = append(out, findings(n, "native-port-ssl")...)
 		}
 	}
 	return slices.Concat(out, d.missingHostNames(), keyConflicts(d.reported))
@@ -153,53 +156,28 @@ func isPlaintext(s *settings) bool {
 	return s != nil && !s.Internode.AcceptsTLS() && !s.Client.AcceptsTLS()
 }
 
-// blockers returns the node's findings with this code, unless the plan names a problem of the node already.
-func (n reportedNode) blockers(code string) (out []Reason) {
-	for _, f := range n.Findings {
-		if f.Code == code && n.Migration.GetProblem() == "" {
-			out = append(out, nodeBlocker(n.name, "node-problem", f.Message, f.Remedy))
+// findings returns as blockers the node's findings with this code, unless the plan names a problem of the node already.
+func findings(n hostnames.Node, code string) (out []Reason) {
+	for _, f := range n.Instance.Findings {
+		if f.Code == code && n.Instance.Migration.GetProblem() == "" {
+			out = append(out, nodeBlocker(n.Name, "node-problem", f.Message, f.Remedy))
 		}
 	}
 	return out
 }
 
-// missingNames blocks a node whose agent would refuse the first certificate of a port, because it lacks the port's address.
-func missingNames(n reportedNode) []Reason {
-	var needed, missing []string
-	file := tlschange.FromProto(n.Migration.GetFile())
-	if file != nil && !file.Internode.AcceptsTLS() {
-		needed = append(needed, n.ListenAddress, n.BroadcastAddress)
-	}
-	if file != nil && !file.Client.AcceptsTLS() {
-		needed = append(needed, n.RpcAddress, n.BroadcastRpcAddress)
-	}
-	for _, text := range needed {
-		a, err := netip.ParseAddr(text)
-		ip := a.Unmap().WithZone("").String()
-		if err == nil && !a.IsUnspecified() && !slices.Contains(n.names.IPs, ip) && !slices.Contains(missing, ip) {
-			missing = append(missing, ip)
-		}
-	}
-	if len(missing) == 0 {
-		return nil
-	}
-	command := n.host().Command(nodenames.Names{IPs: missing})
-	message := "its certificate would lack addresses from cassandra.yaml: " + strings.Join(missing, ", ")
-	return []Reason{nodeBlocker(n.name, "names-required", message, "run `"+command+"`")}
-}
-
 // keyConflicts names the nodes that will dial with RSA-only suites, if another node gets an elliptic-curve key.
-func keyConflicts(nodes []reportedNode) (out []Reason) {
+func keyConflicts(nodes []hostnames.Node) (out []Reason) {
 	getsRSA := func(f *agentv1.Finding) bool { return f.Code == "rsa-only-suites" && f.Store != "client" }
-	other := slices.IndexFunc(nodes, func(n reportedNode) bool {
-		return n.Internode != nil && !n.Internode.RsaOnly && !slices.ContainsFunc(n.Findings, getsRSA)
+	other := slices.IndexFunc(nodes, func(n hostnames.Node) bool {
+		return n.Instance.Internode != nil && !n.Instance.Internode.RsaOnly && !slices.ContainsFunc(n.Instance.Findings, getsRSA)
 	})
 	for _, n := range nodes {
-		if other >= 0 && n.Internode.GetRsaOnly() && n.Internode.Mode != "all" {
-			out = append(out, Reason{Code: "peer-needs-rsa", Node: n.name,
+		if other >= 0 && n.Instance.Internode.GetRsaOnly() && n.Instance.Internode.Mode != "all" {
+			out = append(out, Reason{Code: "peer-needs-rsa", Node: n.Name,
 				Message: fmt.Sprintf("encrypting the links would cut off %s: its cipher_suites need peers with RSA keys, "+
 					"and %s gets an elliptic-curve key",
-					resource.Last(n.name), resource.Last(nodes[other].name)),
+					resource.Last(n.Name), resource.Last(nodes[other].Name)),
 				Remedy: "use the same cipher_suites in server_encryption_options on all nodes, or remove the option"})
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/canary"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -15,8 +16,6 @@ import (
 const (
 	// allClients in run.Allowed turns off the check for clients.
 	allClients = "all"
-	// anonymous is the user of every client on a node without logins, whether or not the client has a password.
-	anonymous = "anonymous"
 
 	givePassword = "give it a role and a password (--app), and restart it"
 )
@@ -124,9 +123,47 @@ func (s step) rolesWithoutRights() (out []Reason) {
 	}
 
 	for _, c := range s.recentClients(s.clients(), s.Allowed) {
-		if isLoggedIn(c) && !slices.Contains(s.Secure.Covered, c.User) {
+		if canary.IsLoggedIn(c) && !slices.Contains(s.Secure.Covered, c.User) {
 			out = append(out, clientReason(c, "role-without-rights", "has a new role, which may have no permissions",
 				"run "+s.secureCommand()+" again, which grants them"))
+		}
+	}
+	return out
+}
+
+// datacenter returns that of the first subject.
+func (s step) datacenter() canary.Datacenter {
+	d := canary.Datacenter{Next: s.subjects[0].node}
+	for _, m := range s.members {
+		switch {
+		case s.node(m.node).Datacenter != s.node(d.Next).Datacenter:
+		case m.Done || m.Origin.HasLogins():
+			d.Canaries = append(d.Canaries, m.node)
+		default:
+			d.Open = append(d.Open, m.node)
+		}
+	}
+	return d
+}
+
+// clientsWithoutCanary names the clients that have not shown a password where a canary could see it.
+func (s step) clientsWithoutCanary() (out []Reason) {
+	if !s.addsLogins() {
+		return nil
+	}
+
+	d := s.datacenter()
+	for _, x := range d.Suspects(s.recentClients(s.clients(), s.Allowed), s.quietSince()) {
+		switch {
+		case len(d.Canaries) == 0:
+			out = append(out, clientReason(x.Client, "client-unproved",
+				"uses only "+resource.Last(d.Next)+", so no canary can show that it has a password", givePassword+"; then allow it"))
+		case x.LoggedIn == 0:
+			out = append(out, clientReason(x.Client, "client-avoids-canary", "avoids "+resource.Last(d.Canaries[0])+", which asks for a login", givePassword))
+		default:
+			out = append(out, clientReason(x.Client, "client-avoids-canary",
+				fmt.Sprintf("has %d connections without a login and only %d to %s, so a second program at that address may have no password",
+					x.Open, x.LoggedIn, resource.Last(d.Canaries[0])), givePassword))
 		}
 	}
 	return out
@@ -139,7 +176,7 @@ func (s step) unconfirmedClients() (out []Reason) {
 	}
 
 	for _, c := range s.recentClients(s.clients(), s.Allowed) {
-		if !isLoggedIn(c) {
+		if !canary.IsLoggedIn(c) {
 			out = append(out, clientReason(c, "client-unproved", "may have no password, and pods have no canary that could show it",
 				givePassword+"; then allow it"))
 		}
@@ -175,20 +212,19 @@ func (s step) defaultRoleUsers() (out []Reason) {
 	return out
 }
 
-// recentClients returns the clients that are not allowed, as the nodes saw them since one quiet period before the last health request.
-func (r *run) recentClients(seen ring.SeenClients, allowed []string) (out []ring.Client) {
-	since := time.UnixMilli(r.Asked).Add(-r.Spec.Quiet)
+// quietSince is one quiet period before the last health request.
+func (r *run) quietSince() time.Time { return time.UnixMilli(r.Asked).Add(-r.Spec.Quiet) }
 
+// recentClients returns the clients that were seen since then, and are not allowed.
+func (r *run) recentClients(seen ring.SeenClients, allowed []string) (out []ring.Client) {
 	for _, c := range seen.Clients {
 		isOwn := r.Secure != nil && c.Driver == ring.ControllerDriver
-		if !c.Last.Before(since) && !isOwn && !covers(allowed, c.Address) {
+		if !c.Last.Before(r.quietSince()) && !isOwn && !covers(allowed, c.Address) {
 			out = append(out, c)
 		}
 	}
 	return out
 }
-
-func isLoggedIn(c ring.Client) bool { return c.User != "" && c.User != anonymous }
 
 func driverOf(c ring.Client) string { return strings.TrimSpace(c.Driver + " " + c.DriverVersion) }
 

@@ -32,7 +32,7 @@ type draft struct {
 	// blockers are those that Apply finds too.
 	blockers []Reason
 
-	reported []reportedNode
+	reported []hostnames.Node
 	// unseen are the nodes that count as connected only because a backup says so.
 	unseen []string
 	// signer is another CA that signs for the CQL ports, or empty.
@@ -43,13 +43,6 @@ type draft struct {
 	// skip is Spec.Skip with the optional stages. chosen are the optional stages that the run has so far.
 	skip, chosen []string
 	hasChosen    bool
-}
-
-// reportedNode holds what a node's agent last reported.
-type reportedNode struct {
-	name  string
-	names nodenames.Names
-	*agentv1.InstanceFacts
 }
 
 // readDraft reads the state and the ring, and chooses the stages of a run.
@@ -75,7 +68,7 @@ func (m Migrations) readDraft(ctx context.Context, s Spec) (*draft, error) {
 	}
 
 	if !slices.Contains(d.skip, StageEndpoints) {
-		d.hostNames = findHostNames(d.reported)
+		d.hostNames = hostnames.Find(d.reported)
 		if err := m.HostNames.Confirm(ctx, d.hostNames); err != nil {
 			return nil, err
 		}
@@ -137,19 +130,19 @@ func (d *draft) read(ctx context.Context, q state.Querier, s Spec, now time.Time
 	return err
 }
 
-func scanReportedNode(r state.Scanner) (reportedNode, error) {
-	n := reportedNode{InstanceFacts: &agentv1.InstanceFacts{}}
+func scanReportedNode(r state.Scanner) (hostnames.Node, error) {
+	n := hostnames.Node{Instance: &agentv1.InstanceFacts{}}
 	var encoded []byte
 	var names string
 
-	err := r.Scan(&n.name, &names, &encoded)
+	err := r.Scan(&n.Name, &names, &encoded)
 	if err == nil {
-		n.names, err = nodenames.FromColumn(names)
+		n.Names, err = nodenames.FromColumn(names)
 	}
 	if err != nil {
 		return n, err
 	}
-	return n, proto.Unmarshal(encoded, n.InstanceFacts)
+	return n, proto.Unmarshal(encoded, n.Instance)
 }
 
 // resolve sets the run that a Spec gives on this ring, and its blockers. It is pure.

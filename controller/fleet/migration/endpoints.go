@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -16,18 +17,6 @@ type AddedHostNames struct {
 	DNS  []string `json:"dns"`
 }
 
-func (n reportedNode) host() hostnames.Node {
-	return hostnames.Node{Name: n.name, Names: n.names, Instance: n.InstanceFacts}
-}
-
-func findHostNames(nodes []reportedNode) []hostnames.Missing {
-	hosts := make([]hostnames.Node, len(nodes))
-	for i, n := range nodes {
-		hosts[i] = n.host()
-	}
-	return hostnames.Find(hosts)
-}
-
 // whyNoEndpoints says why peers could see a node under an address or a name that its certificate lacks, or returns "".
 func (d *draft) whyNoEndpoints() string {
 	isAdded := slices.Contains(d.Spec.Add, StageEndpoints)
@@ -36,66 +25,17 @@ func (d *draft) whyNoEndpoints() string {
 	}
 
 	mayTry := isAdded && !d.usesTLSLinks() // the handshakes before pass 2 show whether translated addresses work
-	for _, n := range d.reported {
-		id := resource.Last(n.name)
-		switch {
-		case n.BroadcastAddress != n.ListenAddress && !mayTry:
-			return id + " broadcasts another address than its listen_address, as behind address translation; to try it, give --add endpoints"
-		case len(n.LinkSources) == 0 && len(d.reported) > 1:
-			return "the agent of " + id + " has seen no link yet; repeat the command in a minute"
-		}
-
-		for _, source := range n.LinkSources {
-			if !slices.Contains(n.names.IPs, source) {
-				return id + " dials from " + source + ", which is not among its names; see `csm node set-names --help`"
-			}
-		}
-	}
-	return d.whyNamesFail(isAdded)
-}
-
-// whyNamesFail says why Cassandra could verify a host name that no certificate has, or returns "". The operator's --add
-// stands in for what CSM does not know.
-func (d *draft) whyNamesFail(isAdded bool) string {
-	for _, n := range d.reported {
-		switch reported, id := n.host().Reported(), resource.Last(n.name); {
-		case isAdded:
-		case reported == nil:
-			return "the agent of " + id + " is too old to report the host names in cassandra.yaml; upgrade it"
-		case reported.Truncated:
-			return "cassandra.yaml of " + id + " has more host names than its agent reports; give --add endpoints to let the agents try them"
-		}
-	}
-
-	for _, m := range d.hostNames {
-		switch {
-		case !m.Dialled:
-		case m.Refusal != "":
-			return m.Refusal + "; " + m.Remedy()
-		case !m.Confirmed && !isAdded:
-			return "the controller cannot confirm that " + m.Name + " is a name of " + resource.Last(m.Node.Name) +
-				"; if it is, give --add endpoints"
-		}
-	}
-	return ""
+	return cmp.Or(hostnames.WhyOtherAddress(d.reported, mayTry), hostnames.WhyOtherName(d.reported, d.hostNames, isAdded))
 }
 
 // addedHostNames returns the names that `csm cluster secure` adds after the operator has confirmed them.
 func (d *draft) addedHostNames() (out []AddedHostNames) {
-	if d.isLive() || !d.needsHostNames() {
-		return nil
-	}
-
-	byNode := map[string][]string{}
-	for _, m := range d.hostNames {
-		if m.Refusal == "" && (m.Confirmed || slices.Contains(d.Spec.Add, StageEndpoints)) {
-			byNode[m.Node.Name] = append(byNode[m.Node.Name], m.Name)
-		}
-	}
+	isAdded := slices.Contains(d.Spec.Add, StageEndpoints)
+	byNode := hostnames.ByNode(d.hostNames, func(m hostnames.Missing) bool { return m.Confirmed || isAdded })
 
 	for _, n := range d.reported {
-		if names := byNode[n.name]; len(names) > 0 {
-			out = append(out, AddedHostNames{n.name, names})
+		if names := byNode[n.Name]; len(names) > 0 && d.needsHostNames() {
+			out = append(out, AddedHostNames{n.Name, names})
 		}
 	}
 	return out
@@ -108,8 +48,8 @@ func (d *draft) needsHostNames() bool {
 		return false
 	}
 
-	return slices.ContainsFunc(d.reported, func(n reportedNode) bool {
-		file := n.Migration.GetFile()
+	return slices.ContainsFunc(d.reported, func(n hostnames.Node) bool {
+		file := n.Instance.Migration.GetFile()
 		getsPeerCA := slices.Contains(s.Doors, tlschange.NodesOnly) && tlschange.PeerTrust(file.GetPeerTrust()) != tlschange.OnlyPeerCA
 		return !file.GetVerifyEndpoints() || getsPeerCA
 	})
@@ -121,29 +61,26 @@ func (d *draft) missingHostNames() (out []Reason) {
 		return nil
 	}
 
-	byNode := map[string][]string{}
-	for _, m := range findHostNames(d.reported) {
-		switch {
-		case !m.Dialled:
-		case m.Refusal != "":
+	missing := hostnames.Find(d.reported)
+	for _, m := range missing {
+		if m.Dialled && m.Refusal != "" {
 			out = append(out, nodeBlocker(m.Node.Name, "node-problem", "Cassandra would verify a host name that CSM does not certify: "+m.Refusal, m.Remedy()))
-		default:
-			byNode[m.Node.Name] = append(byNode[m.Node.Name], m.Name)
 		}
 	}
 
+	byNode := hostnames.ByNode(missing, func(m hostnames.Missing) bool { return m.Dialled })
 	for _, n := range d.reported {
-		names := byNode[n.name]
+		names := byNode[n.Name]
 		if len(names) == 0 {
 			continue
 		}
 
 		command := "csm cluster keep-names " + resource.Last(d.Spec.Cluster)
-		if n.GetInternode().GetEnabled() && !n.GetInternode().GetEndpointVerification() { // readiness does not list them then
-			command = n.host().Command(nodenames.Names{DNS: names})
+		if n.Instance.GetInternode().GetEnabled() && !n.Instance.GetInternode().GetEndpointVerification() { // readiness does not list them then
+			command = n.Command(nodenames.Names{DNS: names})
 		}
 		message := "its certificate would lack host names that Cassandra verifies: " + strings.Join(names, ", ")
-		out = append(out, nodeBlocker(n.name, "host-names-required", message, "run `"+command+"`"))
+		out = append(out, nodeBlocker(n.Name, "host-names-required", message, "run `"+command+"`"))
 	}
 	return out
 }

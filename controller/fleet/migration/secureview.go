@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/canary"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -155,7 +156,7 @@ func (r *run) needsOf(c ring.Client, impact clientImpact) []string {
 	if c.TLS == "" && impact.plaintext || c.TLS != "" && impact.tls != "" {
 		needs = append(needs, "use TLS with a client certificate")
 	}
-	if r.Secure.runs(StageLogins) && !isLoggedIn(c) {
+	if r.Secure.runs(StageLogins) && !canary.IsLoggedIn(c) {
 		needs = append(needs, "log in with a role and a password")
 	}
 	if r.Secure.runs(StageRetire) && c.User == tlschange.DefaultRole {

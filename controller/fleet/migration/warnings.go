@@ -174,9 +174,9 @@ func (d *draft) warnOfJMX(a *advice) {
 func (d *draft) warnOfFindings(code string, a *advice) bool {
 	names := map[string][]string{}
 	for _, n := range d.reported {
-		for _, f := range n.GetFindings() {
+		for _, f := range n.Instance.Findings {
 			if f.Code == code {
-				names[f.Message] = append(names[f.Message], resource.Last(n.name))
+				names[f.Message] = append(names[f.Message], resource.Last(n.Name))
 			}
 		}
 	}

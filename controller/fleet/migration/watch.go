@@ -63,6 +63,21 @@ func (s step) planWatch() *watch {
 	return w
 }
 
+// planCanary gives each data centre one quiet period: while its first node asks for logins, or before its only node does.
+func (s step) planCanary(w *watch) {
+	next := s.node(s.subjects[0].node)
+	w.before = resource.Last(next.Node) + " asks for logins"
+	if !s.addsLogins() {
+		return
+	}
+
+	d := s.datacenter()
+	w.datacenter, w.hasCanary = next.Datacenter, len(d.Canaries) > 0
+	if (w.hasCanary || len(d.Open) == 1) && !slices.Contains(s.Secure.Cleared, w.datacenter) {
+		w.period = s.Spec.Quiet
+	}
+}
+
 // keepWatch notes for how long all agents have listed their clients.
 func (s step) keepWatch() {
 	w, r := s.watch, s.run

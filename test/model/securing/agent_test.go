@@ -222,7 +222,7 @@ func (w *world) tendConfig(h *host) (changed bool) {
 	changed = a.runner.Advance(w.ctx, v)
 	if a.runner.HookRuns() && a.hook == nil && h.startIn == 0 {
 		a.hook = <-a.hookCalled
-		w.beginRestart(h, a.permitted)
+		w.beginRestart(h)
 	}
 	w.observe(h)
 

@@ -68,9 +68,9 @@ func stockYAML(authenticator string) string {
 	return "cluster_name: ring\nlisten_address: ADDRESS\nrpc_address: ADDRESS\nauthenticator: " + authenticator + "\n"
 }
 
-// template returns the file that Cassandra started with, without the host's own address and folder.
-func (h *host) template() string {
-	return strings.NewReplacer(h.dir, "FOLDER", h.address()+"\n", "ADDRESS\n").Replace(h.startedWith)
+// template returns a file of the host without its own address and folder.
+func (h *host) template(yaml string) string {
+	return strings.NewReplacer(h.dir, "FOLDER", h.address()+"\n", "ADDRESS\n").Replace(yaml)
 }
 
 func (w *world) newHost(name, datacenter, rack, template string) *host {
@@ -146,11 +146,11 @@ func (w *world) start(h *host) {
 	h.restart = nil
 }
 
-// beginRestart stops Cassandra because CSM has asked for it, at the turn asked.
-func (w *world) beginRestart(h *host, asked int) {
+// beginRestart stops Cassandra because CSM has asked for it.
+func (w *world) beginRestart(h *host) {
 	if h.running != nil {
 		w.judgeRestart(h)
-		h.restart = &restartOrder{turn: asked, before: *h.running}
+		h.restart = &restartOrder{turn: h.agent.permitted, before: *h.running}
 	}
 
 	w.stop(h)

@@ -207,9 +207,14 @@ func (w *world) canChangeRing() bool {
 	return w.backup == nil && !w.isFrozen && !slices.ContainsFunc(w.hosts, isAway)
 }
 
-// addHost installs a host with the file that a running peer has started with, joins its agent, and starts it.
+// addHost installs a host with the file that a running peer has started with, or a pod with the manifest. Its agent joins first.
 func (w *world) addHost(name string, like, peer *host, token string) *host {
-	h := w.newHost(name, like.datacenter, like.rack, peer.template())
+	yaml := peer.startedWith
+	if w.inPods {
+		yaml = w.manifestOf(peer)
+	}
+
+	h := w.newHost(name, like.datacenter, like.rack, peer.template(yaml))
 	h.origin = like.origin
 	w.enrol(h, token)
 
@@ -259,6 +264,10 @@ func (w *world) removeNode() {
 	h := all[len(all)-1]
 	w.stop(h)
 	h.isLost, h.hasLeft, h.edits, h.startIn = true, true, nil, 0
+
+	if w.inPods { // the controllers remove a pod that has left
+		w.after(5*time.Minute, func() { w.startOrRemove(migration.Reason{Node: h.agent.Node}) })
+	}
 }
 
 // addLateClient starts the weakest client that a node still serves.

@@ -67,7 +67,7 @@ func (w *world) operate() {
 	case w.status.State == migration.Done && w.status.Goal == w.operator.spec.Goal:
 		w.judgeDone()
 		w.isDone = true
-	default:
+	case !w.isRestarting():
 		w.begin(w.operator.spec)
 	}
 }

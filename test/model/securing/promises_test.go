@@ -56,15 +56,16 @@ func (w *world) judgeRestart(h *host) {
 		w.failf("%s restarts outside the windows", h.name)
 	}
 
+	// CSM cannot know what has happened since it last asked the agents.
+	isNews := func(x *host) bool { return x.running == nil && x.restart == nil && x.downSince >= h.agent.permitted-startTurns }
 	peers := w.membersOf(h.datacenter)
-	if len(peers) < 3 && !w.acceptsOutage {
+	if len(peers) < 3 && !w.acceptsOutage && !slices.ContainsFunc(w.hosts, isNews) {
 		w.failf("%s restarts in a data centre of %d, and the plan has named no outage", h.name, len(peers))
 	}
 
 	for _, other := range peers {
 		sharesRack := w.operator.spec.ByRack && other.rack == h.rack
-		isKnown := other.restart != nil || other.downSince < h.agent.permitted-startTurns
-		if other.running == nil && isKnown && !sharesRack {
+		if other.running == nil && !isNews(other) && !sharesRack {
 			w.failf("%s restarts while %s is down", h.name, other.name)
 		}
 		if other.isBroken {

@@ -63,9 +63,11 @@ func (w *world) followRemedies(waits []migration.Reason, isCalled func() bool) {
 	w.uncalled = w.now()
 }
 
-// isRestarting reports whether the operator sees a node on its way back.
+// isRestarting reports whether the operator sees a node on its way back, or a pod that Kubernetes is about to replace.
 func (w *world) isRestarting() bool {
-	return slices.ContainsFunc(w.hosts, func(h *host) bool { return h.startIn > 0 && !h.isLost })
+	return slices.ContainsFunc(w.hosts, func(h *host) bool {
+		return !h.isLost && (h.startIn > 0 || w.inPods && h.running != nil && w.manifestOf(h) != h.startedWith)
+	})
 }
 
 func (w *world) retryLater(err error) {
@@ -165,7 +167,8 @@ func (w *world) editByHand(h *host) {
 
 func (w *world) restartByHand(h *host) {
 	w.logf("the operator restarts %s", h.name)
-	w.beginRestart(h, w.turns)
+	h.agent.permitted = w.turns
+	w.beginRestart(h)
 }
 
 // restartRing is the remedy for files that an aborted run has prepared.
@@ -177,7 +180,7 @@ func (w *world) startOrRemove(x migration.Reason) {
 	h := w.hostOf(x.Node)
 	switch {
 	case h == nil || h.running != nil:
-	case h.hasLeft:
+	case h.hasLeft && h.agent.runner != nil:
 		w.logf("the operator removes %s", h.name)
 		w.killAgent(h)
 		w.must(w.csm.Fleet.Revoke(w.ctx, h.agent.Node, "sweep", w.actor))
