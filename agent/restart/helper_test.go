@@ -137,7 +137,9 @@ func TestAnEditMustGiveTheWantedSettings(t *testing.T) {
 	expectReason(t, "a peer CA without TLS", n.EditFrom(t.Context(), restart.Recall{}, impossible, password), "yaml-not-editable")
 
 	n.writeYAML(head + unknownMode)
-	expectReason(t, "an unknown mode", n.EditFrom(t.Context(), restart.Recall{}, impossible, password), "yaml-not-editable")
+	for _, from := range []restart.Recall{{}, {Digest: "keys that the helper lacks"}} {
+		expectReason(t, "an unknown mode", n.EditFrom(t.Context(), from, impossible, password), "yaml-not-editable")
+	}
 }
 
 func TestAnEditRemovesWhatWouldUndoAProtection(t *testing.T) {
