@@ -7,7 +7,8 @@ import (
 )
 
 // wayOut ends the message of a node that fails its checks again. The end of a migration makes the agent forget its failed step.
-const wayOut = ". To accept the node as it is, run `csm migration abort`, and then start the migration or its rollback again"
+const wayOut = ". To accept the node as it is, run `csm migration abort --reason ...`, " +
+	"and then start the migration or its rollback again"
 
 // followTarget replaces the step if the controllers want another one.
 func (r *Runner) followTarget(v View) {

@@ -80,7 +80,7 @@ func TestResumeDoesNotPassANodeThatIsStillBroken(t *testing.T) {
 
 	for range 2 {
 		n.resume()
-		n.expectAfterChecks(missesItself, "FAILED", "cannot reach itself. To accept the node as it is, run `csm migration abort`")
+		n.expectAfterChecks(missesItself, "FAILED", "cannot reach itself. To accept the node as it is, run `csm migration abort --reason ...`")
 	}
 
 	n.startCassandra("3")
