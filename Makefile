@@ -120,7 +120,7 @@ HEAVY = $(addprefix ./controller/,cmd/csm/commands fleet/rotation fleet/systemca
 	./agent/install ./agent/reload ./test/checks/contract/... ./test/harness/clock ./test/harness/rudehsm ./test/cmd/...
 QUICK = $$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./agent/... ./controller/... ./internal/... \
 	./shared/... ./protocol/... ./packaging/... ./test/checks/... ./test/harness/... ./test/faults ./test/model/placement \
-	./test/model/mutants ./test/interop/conformance | grep -vxF "$$($(GO) list $(TIMED) $(HEAVY) ./test/checks/alerts)")
+	./test/model/mutants ./test/model/securing ./test/interop/conformance | grep -vxF "$$($(GO) list $(TIMED) $(HEAVY) ./test/checks/alerts)")
 # The README's trial, which make test runs
 TRIAL = TestThreeCommandsSecureAStockCassandra
 E2E   = ./test/checks/alerts ./test/model ./test/e2e/...

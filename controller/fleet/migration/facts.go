@@ -46,8 +46,8 @@ type facts struct {
 	// width is how many nodes of a rack may restart at once. If the replica placement limits it to 1, whyNarrow says why.
 	width     int
 	whyNarrow string
-	// datacenterSizes has the size of each node's data centre.
-	datacenterSizes map[string]int
+	// datacenterSizes has the size of each node's data centre. stopped counts, by its name, the nodes that do not run there.
+	datacenterSizes, stopped map[string]int
 	// cluster has the protections that the nodes show. required are those that it must keep, with the values of model.
 	cluster  protection.Cluster
 	required []string
@@ -56,7 +56,7 @@ type facts struct {
 
 // readFacts returns facts that are valid for as long as q is.
 func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
-	f = facts{now: now, index: math.MaxUint64, width: 1, frozen: map[string]string{}, clientsErr: new(error)}
+	f = facts{now: now, index: math.MaxUint64, width: 1, frozen: map[string]string{}, stopped: map[string]int{}, clientsErr: new(error)}
 	f.clients = sync.OnceValue(func() (seen ring.SeenClients) {
 		seen, *f.clientsErr = ring.Clients(ctx, q, s.Cluster)
 		return seen
@@ -99,6 +99,9 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 	for _, n := range f.nodes {
 		if storesOutOfUse(n) {
 			spec.Aside = append(spec.Aside, n.Node)
+		}
+		if !n.Running && n.Datacenter != "" { // without a name, the size comes from the ring
+			f.stopped[n.Datacenter]++
 		}
 	}
 	if f.rolloutGates, err = rollout.GateReasons(ctx, q, spec, f.nodes, f.now); err != nil {

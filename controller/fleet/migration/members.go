@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -41,7 +42,7 @@ func (r *run) followSize(f facts) {
 		r.placeStages(f)
 	}
 	for _, m := range r.members {
-		m.KeepsQuorum = m.KeepsQuorum || !f.isInSmallDatacenter(m.node) && f.node(m.node).Met
+		m.KeepsQuorum = m.KeepsQuorum || f.canSpare(m)
 	}
 }
 
@@ -62,10 +63,20 @@ func (r *run) placeStages(f facts) {
 	}
 }
 
+// canSpare reports whether enough nodes run in a member's data centre for a quorum without it.
+func (f facts) canSpare(m *member) bool {
+	return f.datacenterSizes[m.node]-f.stopped[f.node(m.node).Datacenter] > authreads.SmallDatacenter
+}
+
+// hasLostQuorum is false while the ring is unsettled, because a node that is down may come back.
+func (f facts) hasLostQuorum(m *member) bool {
+	return m.KeepsQuorum && !f.canSpare(m) && len(f.withoutAgent)+len(f.rolloutGates) == 0
+}
+
 // acceptOutages reports whether a member had to give up its promise of a quorum.
 func (r *run) acceptOutages(f facts) (accepted bool) {
 	for _, m := range r.members {
-		if m.KeepsQuorum && f.isInSmallDatacenter(m.node) {
+		if f.hasLostQuorum(m) {
 			m.KeepsQuorum, accepted = false, true
 		}
 	}

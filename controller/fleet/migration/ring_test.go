@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -38,6 +39,10 @@ type node struct {
 	// cannotWatch makes its agent ignore MigrationTarget.watch.
 	cannotWatch bool
 	works       []*agentv1.Work
+	// isSilent makes its agent answer no health request, and isAway makes it do nothing at all.
+	isSilent, isAway bool
+	// amend changes each answer. It may be nil.
+	amend func()
 }
 
 // ring is a real state with scripted agents.
@@ -91,12 +96,16 @@ func (r *ring) turn() {
 	r.w.Log.Clock.Advance(5 * time.Second)
 	var restarted []string
 	for _, n := range r.nodes {
+		if n.isAway {
+			continue
+		}
+
 		target, _, err := r.w.Fleet.Target(r.t.Context(), n.Node)
 		r.must(err)
 		if n.act(target.Migration) {
 			restarted = append(restarted, n.name)
 		}
-		if target.Look > n.look || n.Instance.Ring == nil {
+		if target.Look > n.look && !n.isSilent || n.Instance.Ring == nil {
 			r.check(n, target)
 		}
 		n.facts.File, n.facts.Running = n.file.Proto(), n.running.Proto()
@@ -154,6 +163,24 @@ func (r *ring) check(n *node, t *agentv1.Target) {
 	if t.Migration.GetHandshake() {
 		n.facts.Links.HandshakePeer, n.facts.Links.HandshakeError = "10.0.1.3", n.handshakeError
 	}
+	if n.amend != nil {
+		n.amend()
+	}
+}
+
+func (r *ring) disconnect(n *node) {
+	links, err := r.w.Fleet.LinksOf(r.t.Context(), "csm1")
+	r.must(err)
+
+	l := links[slices.IndexFunc(links, func(l fleet.Link) bool { return l.Node == n.Node })]
+	r.must(r.w.Fleet.Disconnected(r.t.Context(), l.UID, l.Incarnation, l.Stream))
+	n.isAway = true
+}
+
+// remove takes the last node out of the ring and out of CSM.
+func (r *ring) remove() {
+	r.must(r.w.Fleet.Revoke(r.t.Context(), r.nodes[len(r.nodes)-1].Node, "test", "ada"))
+	r.nodes = r.nodes[:len(r.nodes)-1]
 }
 
 func (r *ring) plan() migration.MigrationPlan {
@@ -190,7 +217,12 @@ func (r *ring) until(text string) {
 		}
 		r.turn()
 	}
-	r.t.Fatalf("no %q: %+v", text, r.status())
+
+	m, waits := r.status(), ""
+	for _, x := range m.Awaits {
+		waits += "\n" + x.Message
+	}
+	r.t.Fatalf("got the state %s (%s), want %q; it waits for:%s", m.State, m.Note, text, waits)
 }
 
 // stuckAt waits for text, and checks that no node restarts from then on.

@@ -103,15 +103,15 @@ func (s step) unsettledRing() []Reason { return s.rolloutGates }
 func (s step) closedWindow() []Reason { return s.window }
 
 // unplannedOutages holds the restarts in a data centre that has lost its third node, because the plan has promised a quorum there.
-func (s step) unplannedOutages() (out []Reason) {
-	for _, m := range s.subjects {
-		if m.KeepsQuorum && s.isInSmallDatacenter(m.node) && len(s.withoutAgent) == 0 {
-			return []Reason{{Code: "outage-unplanned", Node: m.node, NeedsPerson: true,
-				Message: "a node has left since the plan: " + restartOutage(s.facts, m),
-				Remedy:  "add a node, or run `csm migration resume --reason ...` to accept the outage"}}
-		}
+func (s step) unplannedOutages() []Reason {
+	at := slices.IndexFunc(s.subjects, s.hasLostQuorum)
+	if at < 0 {
+		return nil
 	}
-	return nil
+
+	return []Reason{{Code: "outage-unplanned", NeedsPerson: true,
+		Message: s.datacenterName(s.subjects[at]) + " has lost a node since the plan, so each restart is an outage for queries that need a quorum",
+		Remedy:  "add a node, or run `csm migration resume --reason ...` to accept the outage"}}
 }
 
 // oldAnswers holds a step that rests on the agents' lists of clients or links. The way back rests on what each member runs, which a
@@ -151,7 +151,7 @@ func holdsSince(f facts, next []*member, looks ...uint64) (out []Reason) {
 		weighed := f.health.Weigh(ring.Need{Look: look})
 		for _, m := range next {
 			for _, h := range weighed.Holds(m.node) {
-				x := Reason{Code: h.Code, Message: h.Text, Shown: h.Shown}
+				x := Reason{Code: h.Code, Message: h.Text, Shown: h.Shown, Remedy: rollout.Remedy(h.Code)}
 				if h.Code == "health-unknown" {
 					x = checkingReason
 				}

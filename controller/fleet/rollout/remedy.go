@@ -2,7 +2,7 @@ package rollout
 
 // remedies maps a reason's code to what an operator should do if the ring does not recover by itself.
 var remedies = map[string]string{
-	"busy": "wait: `nodetool netstats` and `compactionstats` show it. A repair schedule that never rests (Reaper) must pause for as long as the rollout takes",
+	"busy": "wait: `nodetool netstats` and `compactionstats` show it. A repair schedule that never rests (Reaper) must pause meanwhile",
 	"quorum-failed": "see which replica does not answer: `nodetool status` and its log; `csm cluster health` shows each read. " +
 		"If the table says nothing of your data, name another one: `cql.table` in agent.yaml",
 	"member-unseen":   "wait a minute until gossip has settled. If it has left the ring for good: `csm node remove`; if it runs: `nodetool disablegossip` and `enablegossip` there",
@@ -14,3 +14,6 @@ var remedies = map[string]string{
 	"ring-views-differ": "wait a minute until gossip has settled. A member that is gone and that some still list: `nodetool removenode`, or `nodetool assassinate` where that does not help",
 	"ring-two-of-one":   "see both nodes with `csm node get`, and suspend the copy: `csm node suspend`",
 }
+
+// Remedy returns what to do about a reason of the ring, or "".
+func Remedy(code string) string { return remedies[code] }

@@ -26,7 +26,7 @@ const repository = "../../.."
 // mutant is a gate of the code that is taken out: once, in one file.
 type mutant struct{ file, old, new string }
 
-var allMutants = slices.Concat(mutants, restartMutants)
+var allMutants = slices.Concat(mutants, restartMutants, migrationMutants)
 
 var mutantOnly = os.Getenv("CSM_TEST_MUTANTS") // "all", or a part of a file's path; with ":3-9", only these of the file's
 
@@ -63,19 +63,20 @@ func TestMutants(t *testing.T) {
 	}
 	suites := map[string]*suite{}
 	number := map[string]int{}
-	for _, m := range allMutants {
+	for index, m := range allMutants {
 		k := number[m.file]
 		number[m.file]++
 		if !wanted(t, m.file, k) {
 			continue
 		}
 		for _, dir := range m.testedBy() {
-			suites[dir] = &suite{dir: dir}
+			suites[dir] = cmp.Or(suites[dir], &suite{dir: dir, scratch: t.TempDir()})
+			suites[dir].mutants = append(suites[dir].mutants, index)
 		}
 		t.Run(fmt.Sprintf("%s:%d", m.file, k), func(t *testing.T) {
 			t.Parallel()
 			for _, dir := range m.testedBy() {
-				if name := suites[dir].killer(t, m); name != "" {
+				if name := suites[dir].killer(t, index); name != "" {
 					t.Logf("killed by %s", name)
 					return
 				}
@@ -93,6 +94,8 @@ func (m mutant) testedBy() []string {
 	switch dir := filepath.Dir(m.file); filepath.Base(dir) {
 	case "move":
 		return []string{"controller/fleet"}
+	case "migration":
+		return []string{dir, "test/model/securing"}
 	case "ring":
 		return []string{dir, "controller/fleet"}
 	default:
@@ -112,38 +115,55 @@ func (m mutant) source() ([]byte, error) {
 }
 
 // overlay writes the file for go's -overlay flag and returns its path.
-func (m mutant) overlay(t *testing.T) string {
-	source, err := m.source()
-	if err != nil {
+func overlay(t *testing.T, sources map[string][]byte) string {
+	dir, replaced := t.TempDir(), map[string]string{}
+	for file, source := range sources {
+		replaced[file] = filepath.Join(dir, fmt.Sprint(len(replaced), ".go"))
+		if err := os.WriteFile(replaced[file], source, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	path := filepath.Join(dir, "overlay.json")
+	list, err := json.Marshal(map[string]map[string]string{"Replace": replaced})
+	if err := errors.Join(err, os.WriteFile(path, list, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir()
-	changed, overlay := filepath.Join(dir, filepath.Base(m.file)), filepath.Join(dir, "overlay.json")
-	list, err := json.Marshal(map[string]map[string]string{"Replace": {m.file: changed}})
-	if err := errors.Join(err, os.WriteFile(changed, source, 0o644), os.WriteFile(overlay, list, 0o644)); err != nil {
-		t.Fatal(err)
-	}
-	return overlay
+	return path
 }
 
 // suite is the tests of one package.
 type suite struct {
-	dir   string
-	once  sync.Once
-	tests []string // quickest first
+	dir, scratch string
+	// mutants are those that it must notice, and switched those that program holds, by their index in allMutants.
+	mutants, switched []int
+	program           string
+	once              sync.Once
+	tests             []string // quickest first
 }
 
 var failedTest = regexp.MustCompile(`(?m)^--- FAIL: (\w+)|^(panic: .*)`)
 
-// killer names a test that fails with m, or returns "". A quick test kills most mutants, so those run first.
-func (s *suite) killer(t *testing.T, m mutant) string {
+// killer names a test that fails with a mutant, or returns "". A quick test kills most mutants, so those run first.
+func (s *suite) killer(t *testing.T, index int) string {
 	s.once.Do(func() { s.tests = s.measure(t) })
 	if len(s.tests) == 0 {
 		t.Fatalf("the tests of %s must pass without a mutant", s.dir)
 	}
-	program := s.compile(t, "-overlay", m.overlay(t))
+
+	program := s.program
+	if m := allMutants[index]; !slices.Contains(s.switched, index) {
+		source, err := m.source()
+		if err != nil {
+			t.Fatal(err)
+		}
+		program = s.compile(t, t.TempDir(), map[string][]byte{m.file: source})
+	}
+
 	for names := range slices.Chunk(s.tests, 8) {
-		out, err := s.command(t, program, names...).CombinedOutput()
+		c := s.command(t, program, names...)
+		c.Env = append(c.Env, fmt.Sprint(switchVariable, "=", index))
+		out, err := c.CombinedOutput()
 		if err == nil {
 			continue
 		}
@@ -158,7 +178,10 @@ func (s *suite) killer(t *testing.T, m mutant) string {
 
 // measure runs the tests without a mutant and returns their names, quickest first.
 func (s *suite) measure(t *testing.T) []string {
-	program := s.compile(t)
+	sources, switched := withSwitches(t, s.mutants)
+	program := s.compile(t, s.scratch, sources)
+	s.program, s.switched = program, switched
+
 	list, err := exec.CommandContext(t.Context(), program, "-test.list", "^Test").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -176,10 +199,10 @@ func (s *suite) measure(t *testing.T) []string {
 	return names
 }
 
-// compile builds the suite's test program and returns its path.
-func (s *suite) compile(t *testing.T, flags ...string) string {
-	program := filepath.Join(t.TempDir(), "suite.test")
-	args := slices.Concat([]string{"test", "-c", "-vet=off", "-ldflags=-s -w", "-gcflags=-l", "-o", program}, flags, []string{"./" + s.dir})
+// compile builds the suite's test program with other sources for some files, and returns its path.
+func (s *suite) compile(t *testing.T, dir string, sources map[string][]byte) string {
+	program := filepath.Join(dir, "suite.test")
+	args := []string{"test", "-c", "-vet=off", "-ldflags=-s -w", "-gcflags=-l", "-o", program, "-overlay", overlay(t, sources), "./" + s.dir}
 	c := exec.CommandContext(t.Context(), "go", args...)
 	c.Dir, c.Env = repository, append(os.Environ(), "GOGC=400")
 	if out, err := c.CombinedOutput(); err != nil {

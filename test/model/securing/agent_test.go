@@ -69,6 +69,11 @@ func (x helper) Restore(ctx context.Context, want tlschange.Settings) error {
 	return x.Site.Restore(ctx, want)
 }
 
+func (x helper) RestoreWhole(ctx context.Context, want tlschange.Settings) error {
+	defer x.w.noteWrite(x.h)
+	return x.Site.RestoreWhole(ctx, want)
+}
+
 func (x helper) Restart(context.Context) error {
 	result := make(chan error)
 	x.h.agent.hookCalled <- result

@@ -3,6 +3,8 @@
 package securing
 
 import (
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -34,12 +36,29 @@ func (w *world) judgeRing() {
 
 	for _, h := range w.hosts {
 		for _, line := range h.edits {
-			if !strings.Contains(w.readYAML(h), line) {
+			if !strings.Contains(w.readYAML(h), line) && !w.isInNamedCopy(h, line) {
 				w.failf("cassandra.yaml of %s has lost the operator's line %q", h.name, line)
 			}
 		}
 	}
 }
+
+// isInNamedCopy reports whether the agent has saved a line in a file that its report names.
+func (w *world) isInNamedCopy(h *host, line string) bool {
+	if h.agent.runner == nil {
+		return false
+	}
+
+	data, _ := os.ReadFile(keptCopy.FindString(h.agent.runner.Facts().Detail)) // no name gives no data
+	if !strings.Contains(string(data), line) {
+		return false
+	}
+
+	h.edits = nil
+	return true
+}
+
+var keptCopy = regexp.MustCompile(`/\S+\.csm-kept-\d+`)
 
 // judgeRestart checks a restart that CSM has asked for, just before the node stops.
 func (w *world) judgeRestart(h *host) {
@@ -57,7 +76,9 @@ func (w *world) judgeRestart(h *host) {
 	}
 
 	// CSM cannot know what has happened since it last asked the agents.
-	isNews := func(x *host) bool { return x.running == nil && x.restart == nil && x.downSince >= h.agent.permitted-startTurns }
+	isNews := func(x *host) bool {
+		return x.running == nil && x.restart == nil && x.downSince >= h.agent.permitted-startTurns
+	}
 	peers := w.membersOf(h.datacenter)
 	if len(peers) < 3 && !w.acceptsOutage && !slices.ContainsFunc(w.hosts, isNews) {
 		w.failf("%s restarts in a data centre of %d, and the plan has named no outage", h.name, len(peers))

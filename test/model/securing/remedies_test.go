@@ -38,6 +38,7 @@ func remedies() []remedy {
 		{"run `nodetool drain` and restart Cassandra", func(w *world, x migration.Reason) { w.restartByHand(w.hostOf(x.Node)) }},
 		{"apply it to the resource", (*world).applyPatch},
 		{"csm migration plan --goal restart", (*world).restartRing},
+		{"start its agent", func(*world, migration.Reason) {}}, // the mishap does, after a while
 		{"csm node remove", (*world).startOrRemove},
 		{"start it", (*world).startOrRemove},
 		{"to accept the outage", (*world).acceptOutage},
@@ -177,15 +178,16 @@ func (w *world) restartRing(migration.Reason) {
 }
 
 func (w *world) startOrRemove(x migration.Reason) {
-	h := w.hostOf(x.Node)
-	switch {
-	case h == nil || h.running != nil:
-	case h.hasLeft && h.agent.runner != nil:
-		w.logf("the operator removes %s", h.name)
-		w.killAgent(h)
-		w.must(w.csm.Fleet.Revoke(w.ctx, h.agent.Node, "sweep", w.actor))
-	case !h.isLost:
-		w.start(h)
+	for _, h := range w.hosts {
+		switch isNamed := strings.Contains(x.Message, h.name) || resource.Last(x.Node) == h.name; {
+		case !isNamed || h.running != nil:
+		case h.hasLeft && h.agent.runner != nil:
+			w.logf("the operator removes %s", h.name)
+			w.killAgent(h)
+			w.must(w.csm.Fleet.Revoke(w.ctx, h.agent.Node, "sweep", w.actor))
+		case !h.isLost:
+			w.start(h)
+		}
 	}
 }
 

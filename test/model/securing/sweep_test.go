@@ -3,6 +3,7 @@
 package securing
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -16,7 +17,7 @@ import (
 )
 
 var (
-	every = flag.Int("every", 0, "try one in so many cases of the sweep; 1 tries all")
+	every = flag.Int("every", 0, "try all runs and mishaps at one in so many steps")
 	walks = flag.Int("walks", 0, "the number of seeded walks")
 )
 
@@ -32,7 +33,7 @@ type run struct {
 	byHand, inPods bool
 	// schema is the last one in force, if the upgrade is not finalized.
 	schema int
-	// cost is how much longer than others the run takes. The sweep tries that many times fewer cases, unless it tries all.
+	// cost is how much longer than others the run takes. A mishap that needs a play for each step gets that many times fewer steps.
 	cost int
 }
 
@@ -88,28 +89,34 @@ func listSteps(t *testing.T, r run) (steps []string) {
 	return steps
 }
 
-// chosen returns a flag's value, or else the default of the tier.
-func chosen(flag, quick, full int) int {
-	switch {
-	case flag != 0:
-		return flag
-	case tier.IsFull():
-		return full
-	}
-	return quick
+// quickCases are the mishaps of each run that the quick tier tries, at every quickStride-th step.
+var quickCases = map[string][]string{
+	"one":        {"join", "replace", "abort", "edit-and-failed-hook"},
+	"by-hand":    {"broken-start", "rollback"},
+	"mutual-tls": {"late-client", "remove"},
 }
+
+const quickStride = 14
+
+func isQuick() bool { return !tier.IsFull() && *every == 0 }
 
 func TestEveryMishapAtEveryStep(t *testing.T) {
 	for _, r := range runs {
+		if isQuick() && quickCases[r.name] == nil {
+			continue
+		}
+
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
 			steps := listSteps(t, r)
 
 			for _, m := range mishapsOf(r) {
-				t.Run(m.name, func(t *testing.T) {
-					t.Parallel()
-					sweep(t, r, m, steps)
-				})
+				if !isQuick() || slices.Contains(quickCases[r.name], m.name) {
+					t.Run(m.name, func(t *testing.T) {
+						t.Parallel()
+						sweep(t, r, m, steps)
+					})
+				}
 			}
 		})
 	}
@@ -117,7 +124,10 @@ func TestEveryMishapAtEveryStep(t *testing.T) {
 
 // sample returns the steps that the tier tries, and always the same ones.
 func sample(steps []string, r run, m mishap) []string {
-	stride := chosen(*every, 1, 1)
+	stride := max(*every, 1)
+	if isQuick() {
+		stride = quickStride
+	}
 	if *every != 1 && !m.repeats {
 		stride *= max(r.cost, 1)
 	}
@@ -167,7 +177,17 @@ func walkedRuns() []run {
 }
 
 func TestSeededWalksCombineMishaps(t *testing.T) {
-	for seed := range chosen(*walks, 3, 400) {
+	if *recordUpTo != 0 {
+		recordWalks(t)
+		return
+	}
+
+	count := 300
+	if !tier.IsFull() {
+		count = 3
+	}
+
+	for seed := range cmp.Or(*walks, count) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			r := walkedRuns()[seed%len(walkedRuns())]

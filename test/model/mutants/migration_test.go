@@ -1,0 +1,175 @@
+package mutants
+
+const (
+	migrationAdvance  = "controller/fleet/migration/advance.go"
+	migrationApply    = "controller/fleet/migration/apply.go"
+	migrationBlockers = "controller/fleet/migration/blockers.go"
+	migrationCanary   = "controller/fleet/migration/canary/canary.go"
+	migrationChoice   = "controller/fleet/migration/choice.go"
+	migrationClients  = "controller/fleet/migration/clientgates.go"
+	migrationFinish   = "controller/fleet/migration/finish.go"
+	migrationGates    = "controller/fleet/migration/gates.go"
+	migrationHealth   = "controller/fleet/migration/health.go"
+	migrationLinks    = "controller/fleet/migration/linkgates.go"
+	migrationMain     = "controller/fleet/migration/migration.go"
+	migrationMembers  = "controller/fleet/migration/members.go"
+	migrationPlan     = "controller/fleet/migration/plan.go"
+	migrationRestarts = "controller/fleet/migration/restarts.go"
+	migrationRestore  = "controller/fleet/migration/restore.go"
+	migrationRing     = "controller/fleet/migration/ringgates.go"
+	migrationRoles    = "controller/fleet/migration/roles.go"
+	migrationRun      = "controller/fleet/migration/run.go"
+	migrationWatch    = "controller/fleet/migration/watch.go"
+	migrationWayBack  = "controller/fleet/migration/wayback.go"
+	migrationWeakened = "controller/fleet/migration/weakened.go"
+	migrationWitness  = "controller/fleet/migration/witnesses.go"
+)
+
+// openAt opens a gate at one moment.
+func openAt(file, gate, moment string) mutant {
+	head := "func (s step) " + gate + " {"
+	return mutant{file, head, head + "\nif s.at == " + moment + " { return nil }"}
+}
+
+var migrationMutants = []mutant{
+	// Each gate at each of its moments.
+	openAt(migrationRing, "unfitNodes() (out []Reason)", "beforePass"),
+	openAt(migrationRing, "unfitNodes() (out []Reason)", "beforeRestart"),
+	openAt(migrationRing, "unfitNodes() (out []Reason)", "beforePatch"),
+	openAt(migrationRing, "frozenNodes() (out []Reason)", "beforeRestart"),
+	openAt(migrationRing, "frozenNodes() (out []Reason)", "beforePatch"),
+	openAt(migrationRing, "weakerFiles() (out []Reason)", "beforeRestart"),
+	openAt(migrationRing, "unpreparedNodes() (out []Reason)", "beforeRestart"),
+	openAt(migrationRing, "membersWithoutAgent() []Reason", "beforePass"),
+	openAt(migrationRing, "membersWithoutAgent() []Reason", "beforeRestart"),
+	openAt(migrationRing, "membersWithoutAgent() []Reason", "beforePatch"),
+	openAt(migrationRing, "unsettledRing() []Reason", "beforeRestart"),
+	openAt(migrationRing, "unsettledRing() []Reason", "beforePatch"),
+	openAt(migrationRing, "closedWindow() []Reason", "beforeRestart"),
+	openAt(migrationRing, "closedWindow() []Reason", "beforePatch"),
+	openAt(migrationRing, "unplannedOutages() []Reason", "beforeRestart"),
+	openAt(migrationRing, "unplannedOutages() []Reason", "beforePatch"),
+	openAt(migrationRing, "oldAnswers() []Reason", "beforePass"),
+	openAt(migrationRing, "oldAnswers() []Reason", "beforeEdit"),
+	openAt(migrationRing, "oldAnswers() []Reason", "beforeRetire"),
+	openAt(migrationRing, "unhealthyRing() []Reason", "beforeRestart"),
+	openAt(migrationRing, "unhealthyRing() []Reason", "beforePatch"),
+	openAt(migrationLinks, "failedHandshakes() (out []Reason)", "beforePass"),
+	openAt(migrationLinks, "plaintextLinks() (out []Reason)", "beforePass"),
+	openAt(migrationLinks, "plaintextLinks() (out []Reason)", "beforeRestart"),
+	openAt(migrationLinks, "plaintextLinks() (out []Reason)", "beforePatch"),
+	openAt(migrationLinks, "lostLinks() (out []Reason)", "beforePass"),
+	openAt(migrationLinks, "lostLinks() (out []Reason)", "beforeRestart"),
+	openAt(migrationLinks, "lostLinks() (out []Reason)", "beforePatch"),
+	openAt(migrationClients, "jmxUsers() (out []Reason)", "beforePass"),
+	openAt(migrationClients, "jmxUsers() (out []Reason)", "beforeEdit"),
+	openAt(migrationClients, "jmxUsers() (out []Reason)", "beforePatch"),
+	openAt(migrationClients, "refusedClients() (out []Reason)", "beforePass"),
+	openAt(migrationClients, "refusedClients() (out []Reason)", "beforeEdit"),
+	openAt(migrationClients, "refusedClients() (out []Reason)", "beforePatch"),
+	openAt(migrationClients, "rolesWithoutRights() (out []Reason)", "beforeEdit"),
+	openAt(migrationClients, "rolesWithoutRights() (out []Reason)", "beforePatch"),
+	openAt(migrationClients, "clientsWithoutCanary() (out []Reason)", "beforeEdit"),
+	openAt(migrationClients, "unconfirmedClients() (out []Reason)", "beforePatch"),
+	openAt(migrationClients, "defaultRoleUsers() (out []Reason)", "beforeRetire"),
+	openAt(migrationWatch, "unwatchedClients() []Reason", "beforePass"),
+	openAt(migrationWatch, "unwatchedClients() []Reason", "beforeEdit"),
+	openAt(migrationWatch, "unwatchedClients() []Reason", "beforePatch"),
+	openAt(migrationWatch, "unwatchedClients() []Reason", "beforeRetire"),
+
+	// The parts of the gates.
+	neverFalse(migrationGates, "s.isCutOff(s.facts, s.subjects[0])"),
+	neverTrue(migrationGates, "!s.judgesEachRestart"),
+	neverTrue(migrationRing, `n.Migration.Problem != ""`),
+	neverTrue(migrationRing, "s.checksPeers && s.to < tlschange.Encrypt"),
+	neverTrue(migrationRing, "s.Back && s.checksPeers"),
+	neverTrue(migrationRing, "s.tightensLinks() && s.to > tlschange.Accept"),
+	neverTrue(migrationRing, "!s.hasRecentRequest(s.facts)"),
+	neverTrue(migrationRing, "len(out) == 0 && !s.allAnswered(s.Look)"),
+	neverTrue(migrationLinks, `c.GetHandshakePeer() == "" && len(s.nodes) > 1`),
+	neverTrue(migrationLinks, `c.GetUnseen() != ""`),
+	neverTrue(migrationLinks, "c.GetUnknown() > 0"),
+	neverTrue(migrationLinks, "c.GetEncrypted()+c.GetPlaintext() == 0"),
+	neverTrue(migrationLinks, `own.Mode != "all" && refusesPlaintext(peer)`),
+	neverTrue(migrationLinks, `own.Mode == "all" && !peer.AcceptsTLS()`),
+	neverTrue(migrationLinks, `peer.Mode == "all" && !own.AcceptsTLS()`),
+	neverTrue(migrationLinks, `peer.Mode != "all" && refusesPlaintext(own)`),
+	neverTrue(migrationLinks, "!own.Peers.LinksWith(peer.Peers)"),
+	neverTrue(migrationLinks, `c.from.Mode == "all" && c.to.Mode != "all"`),
+	neverTrue(migrationClients, "!b.Client.AcceptsTLS()"),
+	neverTrue(migrationClients, `a.Client.ClientAuth != "true" && b.Client.ClientAuth == "true"`),
+	neverTrue(migrationClients, "n.Migration.GetLinks().GetUsesDefaultRole()"),
+	neverFalse(migrationClients, "p.Contains(a)"),
+	neverTrue(migrationWatch, "l.Truncated"),
+	neverTrue(migrationWatch, "!n.Connected"),
+	neverTrue(migrationWatch, "r.Asked-r.Listed > maxListingGap.Milliseconds()"),
+	neverTrue(migrationWatch, "s.Listed-s.Watched < w.period.Milliseconds()"),
+	neverTrue(migrationWatch, "len(blindNodes(s.facts, w.withTLS)) > 0"),
+	neverTrue(migrationWatch, "w.hasCanary || len(d.Open) == 1"),
+	neverTrue(migrationWatch, "!slices.Contains(s.Secure.Canaries, n.Datacenter)"),
+	neverTrue(migrationWatch, "s.impactOnClients(s.members, s.from, s.to) == (clientImpact{})"),
+	neverTrue(migrationCanary, "s.Open > s.LoggedIn*(len(p.open)+1)"),
+	neverTrue(migrationCanary, "s.LoggedIn == 0 && usesNext"),
+	neverTrue(migrationCanary, "s.Last.Before(since)"),
+	neverFalse(migrationCanary, "slices.Contains(d.Canaries, s.Node)"),
+	neverFalse(migrationHealth, "f.now.Sub(time.UnixMilli(r.Asked)) < healthValidFor"),
+	neverTrue(migrationWitness, "!f.allAnswered(r.Look) || !r.coversRestart(f, next)"),
+	neverTrue(migrationWitness, "!r.witnessesAnswered(f)"),
+	{migrationWitness, "holdsSince(f, next, r.Look, r.WitnessLook)", "holdsSince(f, next, r.WitnessLook)"},
+
+	// One restart at a time, and none after a failure.
+	neverTrue(migrationAdvance, "len(busy) > 0"),
+	neverTrue(migrationAdvance, "r.State == Paused"),
+	neverTrue(migrationAdvance, "m.Done && r.hasDrifted(m, n)"),
+	neverTrue(migrationAdvance, "phase == agentv1.StepPhase_STEP_PHASE_FAILED"),
+	neverTrue(migrationAdvance, "n.Migration.GetStep() != m.Step"),
+	neverFalse(migrationAdvance, "n.Connected && f.now.After(time.UnixMilli(m.Until).Add(restartPermitSlack))"),
+	neverTrue(migrationAdvance, "r.Turning && f.checksPeers"),
+	neverTrue(migrationAdvance, "len(f.nodes) == 0 || len(r.members) == 0"),
+	neverTrue(migrationAdvance, "r.rolesDue()"),
+	neverFalse(migrationRun, "r.State == Running && !r.Turning"),
+	neverFalse(migrationRestarts, "len(next) < f.width"),
+	neverFalse(migrationRestarts, "isTried && isHarmless"),
+	neverFalse(migrationRestarts, "s.impact == clientImpact{}"),
+	neverFalse(migrationRestarts, "!s.restrictsAccess()"),
+	neverTrue(migrationMembers, "r.Secure.Alone && len(r.members) > 1"),
+	{migrationMembers, "r.placeStages(f)", ""},
+	neverFalse(migrationMembers, "len(f.withoutAgent)+len(f.rolloutGates) == 0"),
+
+	// "Done" is true.
+	{migrationFinish, "waits := f.withoutAgent", "waits := f.withoutAgent[:0]"},
+	neverTrue(migrationFinish, "at >= 0 && !results[at].Refused"),
+	neverTrue(migrationFinish, "at < 0"),
+	{migrationFinish, "out = append(out, unfitReasons(n)...)", ""},
+
+	// The start and the operator's commands.
+	neverTrue(migrationApply, "len(d.blockers) > 0"),
+	neverTrue(migrationApply, "d.hash(passes) != hex.EncodeToString(c.PlanHash)"),
+	neverTrue(migrationApply, "superseded && r.Ended != 0"),
+	neverTrue(migrationApply, "f.judgesEachRestart && len(f.nodes) == 0"),
+	neverFalse(migrationApply, "m.Until == 0"),
+	{migrationApply, "r.noteGrowth()", ""},
+	neverTrue(migrationMain, "len(later) > 0"),
+	neverFalse(migrationPlan, "!d.judgesEachRestart"),
+	neverTrue(migrationBlockers, "!tlschange.Same(file, runningSettings(n))"),
+	neverTrue(migrationBlockers, "!known || version.Before(safeLoginsRelease)"),
+	neverTrue(migrationBlockers, `d.Spec.ByRack && d.whyNarrow != ""`),
+	neverTrue(migrationBlockers, "!file.Access.Known()"),
+	neverTrue(migrationBlockers, "isForeign && needsOurs"),
+	neverTrue(migrationBlockers, "file.HasLogins() && file.Authenticator != tlschange.Passwords"),
+	neverTrue(migrationBlockers, "known && version.Before(release.Release{Major: 4, Minor: 1})"),
+	neverTrue(migrationBlockers, "other >= 0"),
+	neverTrue(migrationChoice, "slices.ContainsFunc(d.members, usesPeerCA)"),
+	{migrationWeakened, "f.ringLacks(requiresTLS) {", "false {"},
+	{migrationWeakened, "if f.ringLacks(trustsOnlyPeers) {", "if false {"},
+	{migrationWayBack, "case undoable[0].name == r.name:", "case true:"},
+	{migrationRestore, "r.setState(Aborted, note, a.Now)", "_ = note"},
+
+	// Roles.
+	neverTrue(migrationRoles, "actor != r.Creator"),
+	neverTrue(migrationRoles, "r.State != Running"),
+	neverTrue(migrationRoles, "!s.RolesWritten && !r.rolesDue()"),
+	neverTrue(migrationRoles, "len(f.frozen) > 0"),
+	neverTrue(migrationRoles, "logins.Superuser == nil"),
+	{migrationRoles, "finish := asked && s.Finishing", "finish := (asked || true) && s.Finishing"},
+}
