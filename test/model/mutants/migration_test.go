@@ -28,7 +28,7 @@ const (
 // openAt opens a gate at one moment.
 func openAt(file, gate, moment string) mutant {
 	head := "func (s step) " + gate + " {"
-	return mutant{file, head, head + "\nif s.at == " + moment + " { return nil }"}
+	return mutant{file, head, head + "\nif s.at == " + moment + " { return nil }\n"}
 }
 
 var migrationMutants = []mutant{

@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-
 )
 
 var recordUpTo = flag.Int("record", 0, "record walks for later releases, with the schema up to this number")
