@@ -188,7 +188,8 @@ func Modules() []state.Module {
 
 // features builds all features in the order of the list.
 func (s Services) features() (out []feature.Feature) {
-	s.health = &health.Sources{}
+	s.health = &health.Sources{Logger: s.Logger}
+	s.health.Add(s.Env.PanicConditions, nil)
 	s.health.Add(s.ExtraConditions, nil)
 	for _, f := range features {
 		if f.serve != nil {

@@ -97,14 +97,8 @@ func (s *server) serve(stop context.Context, ready func()) error {
 	}
 	group.Go(func() error { return ports.Ended(agentServer.Serve(lost(s.pushPort))) })
 	group.Go(func() error { return admin.Run(ctx) })
-	group.Go(func() error { return s.upkeep.Run(ctx, agents) })
-	if s.Vault != nil {
-		group.Go(func() error { s.Vault.Run(ctx); return nil })
-	}
-	for _, f := range served {
-		for _, l := range f.Loops {
-			group.Go(func() error { return l.Repeat(ctx, s.Env) })
-		}
+	for _, l := range s.loops(agents, served) {
+		group.Go(func() error { return l.Repeat(ctx, s.Env) })
 	}
 	s.Logger.Info("controller runs", "region", s.Config.Region, "api", s.Config.Listen.API, "agents", s.Config.Listen.Agents,
 		"cluster", s.Config.Listen.Cluster, "pki", s.Config.Listen.PKI)
@@ -113,6 +107,22 @@ func (s *server) serve(stop context.Context, ready func()) error {
 	}
 	defer context.AfterFunc(stop, func() { s.drained(); end() })()
 	return group.Wait()
+}
+
+// loops returns all background work: the controller's own, and that of its features.
+func (s *server) loops(agents *agentapi.Server, served []feature.Feature) []feature.Loop {
+	all := s.upkeep.Loops(agents)
+	if s.Vault != nil {
+		all = append(all, feature.Loop{Name: "keep the session with Vault", Run: func(ctx context.Context) error {
+			s.Vault.Run(ctx)
+			return nil
+		}})
+	}
+
+	for _, f := range served {
+		all = append(all, f.Loops...)
+	}
+	return all
 }
 
 // lastAnswers is how long requests may take that are under way when the ports close.

@@ -3,10 +3,10 @@ package ldap
 import (
 	"context"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/cassandra-security-manager/csm/controller/access/directory"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -84,7 +84,7 @@ func (d *Directory) askServer(ctx context.Context, s *server, work func(*conn) e
 
 // Test connects to every server, binds, and reads the search bases.
 func (d *Directory) Test(ctx context.Context) []directory.Status {
-	var wg sync.WaitGroup
+	var wg panics.WaitGroup
 	out := make([]directory.Status, len(d.servers))
 	for i, s := range d.servers {
 		wg.Go(func() {

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login/password"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -157,7 +158,7 @@ func (s *Service) revoke(ctx context.Context, p state.Proposal) error {
 func (s *Service) spread(ctx context.Context, index uint64) {
 	ctx, cancel := context.WithTimeout(ctx, spreadWithin)
 	defer cancel()
-	var all sync.WaitGroup
+	var all panics.WaitGroup
 	for _, peer := range s.env.Quorum.Peers() {
 		all.Go(func() {
 			conn, err := s.env.Quorum.Dial(ctx, peer)

@@ -24,6 +24,8 @@ const (
 // revocation.
 type task struct{ kind, cluster string }
 
+func (t task) String() string { return "database task " + t.kind + " of " + t.cluster }
+
 // taskState is a task's latest run. A new generation ends the pause.
 type taskState struct {
 	running    bool
@@ -127,6 +129,7 @@ func (s *Service) forgetEnded(states map[task]*taskState, due map[task]uint64) {
 	for t, last := range states {
 		if _, connected := due[task{kind: "survey", cluster: t.cluster}]; !connected && !last.running {
 			delete(states, t)
+			s.Panicked.Forget(t.String())
 			s.replicaProgress.Delete(t.cluster)
 		}
 	}
@@ -135,7 +138,7 @@ func (s *Service) forgetEnded(states map[task]*taskState, due map[task]uint64) {
 // runTask returns the pause before the next run.
 func (s *Service) runTask(ctx context.Context, t task) time.Duration {
 	kind := taskKinds[t.kind]
-	err := kind.run(s, ctx, t.cluster)
+	err := s.Attempt(ctx, t.String(), func() error { return kind.run(s, ctx, t.cluster) })
 	if err == nil {
 		return kind.pause
 	}

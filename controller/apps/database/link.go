@@ -91,16 +91,21 @@ func (s *Service) closeIdle(ctx context.Context) error {
 		case <-ctx.Done():
 		case <-s.Clock.After(idleLimit):
 		}
-		s.mu.Lock()
-		for cluster, l := range s.links {
-			if ctx.Err() != nil || s.Clock.Since(l.lastUse) > idleLimit {
-				l.Close()
-				delete(s.links, cluster)
-			}
-		}
-		s.mu.Unlock()
+		s.closeIdleLinks(ctx)
 	}
 	return nil
+}
+
+func (s *Service) closeIdleLinks(ctx context.Context) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for cluster, l := range s.links {
+		if ctx.Err() != nil || s.Clock.Since(l.lastUse) > idleLimit {
+			l.Close()
+			delete(s.links, cluster)
+		}
+	}
 }
 
 // members returns all nodes of the ring. The ring is asked, because a node without an agent serves clients too.

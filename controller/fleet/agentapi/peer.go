@@ -4,10 +4,8 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"io"
 	"net"
-	"runtime/debug"
 	"sync"
 	"time"
 
@@ -21,6 +19,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
@@ -139,8 +138,7 @@ func (s *Server) guardStream(srv any, ss grpc.ServerStream, info *grpc.StreamSer
 
 func (s *Server) toFault(ctx context.Context, method string, panicked any, err error) error {
 	if panicked != nil {
-		s.Logger.ErrorContext(ctx, "a handler panicked", "method", method, "panic", fmt.Sprint(panicked), "stack", string(debug.Stack()))
-		return fault.New(fault.Internal, "panic", "internal controller error").Do("report the panic in the controller's log")
+		return panics.Report(s.Logger, method, panicked)
 	}
 	if err == nil || errors.Is(err, io.EOF) {
 		return nil

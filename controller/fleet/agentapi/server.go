@@ -37,6 +37,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
@@ -206,8 +207,18 @@ func (s *Server) GRPCServer(tlsConfig *tls.Config, more ...grpc.ServerOption) *g
 	}
 	g := grpc.NewServer(append(opts, more...)...)
 	agentv1.RegisterAgentServiceServer(g, s)
-	s.background.Go(s.endStaleStreams)
+	s.inBackground("end stale streams", s.endStaleStreams)
 	return g
+}
+
+// inBackground starts work that Close waits for.
+func (s *Server) inBackground(work string, do func()) {
+	s.background.Go(func() {
+		_ = panics.Catch(s.Logger, work, func() error { // the panic is logged
+			do()
+			return nil
+		})
+	})
 }
 
 // Close ends all streams; agents connect to another controller.

@@ -91,7 +91,7 @@ func (s *Server) closeSession(x *session, connected bool) {
 	if !connected || s.closed {
 		return
 	}
-	s.background.Go(func() {
+	s.inBackground("record the end of a stream", func() {
 		t := s.Clock.NewTimer(disconnectDelay)
 		defer t.Stop()
 		select {

@@ -49,7 +49,26 @@ const shortestSpan = 2 * time.Second
 // ApplyDesiredRoots does the agent port's part of a system CA rotation. It records the status of the agents connected here, wakes
 // the streams that need an update, and ends those whose root is retired.
 func (s *Server) ApplyDesiredRoots(ctx context.Context, w systemca.DesiredRoots) error {
+	seen, noted := s.reviewSessions(w)
+	if s.SystemCA == nil {
+		return nil
+	}
+	if err := s.SystemCA.ReportSightings(ctx, s.Controller, false, seen); err != nil {
+		return err
+	}
 	s.mu.Lock()
+	defer s.mu.Unlock()
+	for x, n := range noted {
+		x.noted = n
+	}
+	return nil
+}
+
+// reviewSessions wakes or ends the streams that differ from w, and returns the sightings that are due.
+func (s *Server) reviewSessions(w systemca.DesiredRoots) ([]systemca.Sighting, map[*session]recordedSighting) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
 	var seen []systemca.Sighting
 	noted := map[*session]recordedSighting{}
 	now := s.Clock.Now()
@@ -70,19 +89,7 @@ func (s *Server) ApplyDesiredRoots(ctx context.Context, w systemca.DesiredRoots)
 			poke(x.system)
 		}
 	}
-	s.mu.Unlock()
-	if s.SystemCA == nil {
-		return nil
-	}
-	if err := s.SystemCA.ReportSightings(ctx, s.Controller, false, seen); err != nil {
-		return err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for x, n := range noted {
-		x.noted = n
-	}
-	return nil
+	return seen, noted
 }
 
 // pushSystemCA tells the agent which roots to trust, and asks it to renew when the signing root changes.

@@ -8,8 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -53,7 +52,7 @@ func (j Judge) resolve(ctx context.Context, missing []Missing) {
 	ctx, cancel := context.WithTimeout(ctx, lookupsFor)
 	defer cancel()
 
-	var lookups errgroup.Group
+	var lookups panics.ErrGroup
 	lookups.SetLimit(maxLookups)
 	for i := range missing {
 		m := &missing[i]

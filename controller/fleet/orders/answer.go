@@ -179,10 +179,15 @@ func joinProblems(all []signer.Problem) (problem, remedy string) {
 	return clip.Ellipsis(strings.Join(messages, "; "), maxText), clip.Ellipsis(strings.Join(remedies, "; "), maxText)
 }
 
-func (s *Service) complete(ctx context.Context, settings Settings, o Order, v signer.Verdict, actor string) error {
+func (s *Service) pin(ctx context.Context, o Order, v signer.Verdict, actor string) (string, error) {
 	s.pinning.Lock()
-	issuer, err := s.Authorities.Pin(ctx, o.Authority, v.Path[1:], actor)
-	s.pinning.Unlock()
+	defer s.pinning.Unlock()
+
+	return s.Authorities.Pin(ctx, o.Authority, v.Path[1:], actor)
+}
+
+func (s *Service) complete(ctx context.Context, settings Settings, o Order, v signer.Verdict, actor string) error {
+	issuer, err := s.pin(ctx, o, v, actor)
 	if err != nil {
 		return err
 	}

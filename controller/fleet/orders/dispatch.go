@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/backoff"
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -29,6 +30,9 @@ var (
 	recordBackoff = backoff.Policy{First: 200 * time.Millisecond, Max: 5 * time.Second}
 )
 
+// errPanicked stands for the result of a call that panicked. Dispatch repeats the panic when the other calls have ended.
+var errPanicked = errors.New("the call panicked")
+
 // Dispatch handles the orders and revocations that are due, and returns when none is left. Each authority has one call at a
 // time, because clients such as lego lock their account and their port. A slow authority delays no other.
 func (s *Service) Dispatch(ctx context.Context) error {
@@ -42,6 +46,7 @@ func (s *Service) Dispatch(ctx context.Context) error {
 	}
 	results, busy, running := make(chan result), map[string]bool{}, 0
 	var failures error
+	var calls panics.WaitGroup
 
 	for {
 		due, err := s.due(ctx)
@@ -50,10 +55,15 @@ func (s *Service) Dispatch(ctx context.Context) error {
 			if !busy[o.Authority] {
 				busy[o.Authority] = true
 				running++
-				go func() { results <- result{o.Authority, s.handle(ctx, o)} }()
+				calls.Go(func() {
+					r := result{o.Authority, errPanicked}
+					defer func() { results <- r }()
+					r.err = s.handle(ctx, o)
+				})
 			}
 		}
 		if running == 0 {
+			calls.Wait()
 			return failures
 		}
 

@@ -58,6 +58,9 @@ func (p *Pusher) Lead(ctx context.Context) error {
 	l := &leader{Pusher: p, sessions: map[string]*session{}, repeats: map[string]int{},
 		uploadSlots: make(chan struct{}, p.Config.Parallel)}
 	defer l.wg.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // after a panic, Wait would otherwise never return
+
 	for {
 		pause := idleTick
 		if err := l.tick(ctx); err != nil && ctx.Err() == nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
 	"github.com/cassandra-security-manager/csm/controller/platform/egress"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -107,7 +108,7 @@ func (s *session) finish() {
 // run does the push and records its result.
 func (s *session) run(ctx context.Context) {
 	defer s.ended.Store(true)
-	failure := fault.From(s.push(ctx))
+	failure := fault.From(panics.Catch(s.Logger, "push to "+s.target.Name, func() error { return s.push(ctx) }))
 	if ctx.Err() != nil {
 		return
 	}

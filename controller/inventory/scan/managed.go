@@ -8,10 +8,10 @@ import (
 	"net/netip"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -30,7 +30,7 @@ func managedPorts(ctx context.Context, store state.Viewer, network Network) (map
 		return nil, err
 	}
 	resolved := make([][]netip.Addr, len(nodes))
-	var group errgroup.Group
+	var group panics.ErrGroup
 	group.SetLimit(32)
 	for i, n := range nodes {
 		group.Go(func() error {

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/target"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -82,7 +82,7 @@ func (r *runner) runBatch(ctx context.Context, tally *Tally, hosts []target.Targ
 		r.managedAt = r.Clock.Now()
 	}
 	results, names := make([]hostResult, len(hosts)), make([]any, len(hosts))
-	group, batch := errgroup.WithContext(ctx)
+	group, batch := panics.WithContext(ctx)
 	for i := range results {
 		results[i].target, names[i] = hosts[i], hosts[i].Host()
 		group.Go(func() error { return r.examineHost(batch, &results[i]) })

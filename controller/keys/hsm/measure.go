@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -111,7 +112,7 @@ func measure(ctx context.Context, workers int, last time.Duration, sign func() (
 	began := time.Now()
 	var mu sync.Mutex
 	var times []time.Duration
-	var wg sync.WaitGroup
+	var wg panics.WaitGroup
 	for range workers {
 		wg.Go(func() {
 			for more := true; more; {

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/profile"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
 	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/internal/backoff"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -81,11 +82,15 @@ const (
 func (t *token) run(ctx context.Context) {
 	var given []byte
 	for failures := 0; ctx.Err() == nil; {
-		h, err := t.open(given)
+		var h *helper
+		err := panics.Catch(t.log, "open the token", func() (err error) {
+			h, err = t.open(given)
+			return err
+		})
 		given = nil
 		if err == nil {
 			failures = 0
-			err = t.monitor(ctx, h)
+			err = panics.Catch(t.log, "monitor the token", func() error { return t.monitor(ctx, h) })
 			h.kill(err)
 			if ctx.Err() != nil {
 				return

@@ -7,11 +7,11 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -44,7 +44,7 @@ func (m Mirror) Put(ctx context.Context, id string, file []byte) error {
 	}
 	peers := m.Peers.Peers()
 	problems := make([]string, len(peers))
-	var sending sync.WaitGroup
+	var sending panics.WaitGroup
 	for i, peer := range peers {
 		sending.Go(func() {
 			if err := m.send(ctx, peer, id, file); err != nil {

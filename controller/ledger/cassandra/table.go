@@ -15,13 +15,13 @@ import (
 	"sync/atomic"
 
 	"github.com/jonboulle/clockwork"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -65,7 +65,7 @@ func (s *Store) status(ctx context.Context) (outbox.Status, error) {
 
 // each calls do for all items, inFlight at a time, and returns the first error.
 func each[T any](ctx context.Context, items []T, do func(context.Context, T) error) error {
-	group, ctx := errgroup.WithContext(ctx)
+	group, ctx := panics.WithContext(ctx)
 	group.SetLimit(inFlight)
 	for _, item := range items {
 		group.Go(func() error { return do(ctx, item) })

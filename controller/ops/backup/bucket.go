@@ -10,8 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -113,7 +112,7 @@ func (d *bucket) refresh(ctx context.Context, stored []s3.File) error {
 	d.known = current
 	d.mu.Unlock()
 
-	reads, ctx := errgroup.WithContext(ctx)
+	reads, ctx := panics.WithContext(ctx)
 	reads.SetLimit(parallelReads)
 	for _, s := range unread {
 		reads.Go(func() error { return d.describe(ctx, s) })

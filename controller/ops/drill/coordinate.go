@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -51,7 +52,7 @@ func each[T any](ctx context.Context, lines map[string]*grpc.ClientConn, within 
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	var mu sync.Mutex
-	var wg sync.WaitGroup
+	var wg panics.WaitGroup
 	answers, errs := map[string]T{}, map[string]error{}
 	for name, line := range lines {
 		wg.Go(func() {

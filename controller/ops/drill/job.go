@@ -3,9 +3,11 @@ package drill
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -22,7 +24,7 @@ type job struct {
 }
 
 // do runs work until it returns or the scenario's time is up.
-func (j *job) do(ctx context.Context, s Scenario, d Duty, work Work) {
+func (j *job) do(ctx context.Context, log *slog.Logger, s Scenario, d Duty, work Work) {
 	if s.fails() > 0 {
 		select {
 		case <-time.After(lead):
@@ -31,7 +33,7 @@ func (j *job) do(ctx context.Context, s Scenario, d Duty, work Work) {
 	}
 	within, cancel := context.WithTimeout(ctx, s.lasts())
 	defer cancel()
-	err := work(within, d, j.tell)
+	err := panics.Catch(log, "drill "+s.Drill, func() error { return work(within, d, j.tell) })
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fault.New(fault.Unavailable, "timeout", "it was not done within %s", s.lasts())
 	}

@@ -112,7 +112,7 @@ func (m *Member) DrillTake(ctx context.Context, q *clusterv1.DrillTakeRequest) (
 	if work := m.Work[r.Scenario.Drill]; p.Works && work != nil {
 		at, stop := context.WithCancel(life)
 		m.work = &job{stop: stop}
-		go m.work.do(at, r.Scenario, p, work)
+		go m.work.do(at, d.Logger, r.Scenario, p, work)
 	}
 	go m.fail(life, d, r, p)
 	return &clusterv1.DrillTakeResponse{}, nil

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/internal/listener"
 	"github.com/cassandra-security-manager/csm/internal/systemauth"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -170,7 +171,7 @@ func (x *observer) examineAll(ctx context.Context, peers []*Node) {
 	done := 0
 	forEach(nodes, func(n *Node) {
 		var storage, management []Port
-		var wg sync.WaitGroup
+		var wg panics.WaitGroup
 		if len(internode[n]) > 0 {
 			wg.Go(func() { storage, n.whyNoInternode = x.examineInternode(ctx, internode[n]) })
 		}
@@ -205,13 +206,13 @@ func (x *observer) announce(targets []Target) {
 }
 
 func forEach(nodes []*Node, work func(*Node)) {
-	var wg sync.WaitGroup
+	var wg panics.WaitGroup
 	slots := make(chan struct{}, maxParallelNodes)
 	for _, n := range nodes {
 		slots <- struct{}{}
 		wg.Go(func() {
+			defer func() { <-slots }()
 			work(n)
-			<-slots
 		})
 	}
 	wg.Wait()

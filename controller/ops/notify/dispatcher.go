@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 
 // AuditLog is what channels deliver.
@@ -83,7 +84,11 @@ func (n *Notifier) reconcile(ctx context.Context, workers map[string]running, sh
 		}
 		ctx, cancel := context.WithCancel(ctx)
 		var wg sync.WaitGroup
-		wg.Go(func() { newWorker(n, c, shared).run(ctx) })
+		deliver := feature.Loop{Name: "deliver to " + c.Name, Run: func(ctx context.Context) error {
+			newWorker(n, c, shared).run(ctx)
+			return nil
+		}}
+		wg.Go(func() { _ = deliver.Repeat(ctx, n.Env) }) // Run returns no error
 		r := wanted[c.Name]
 		r.stop = func() { cancel(); wg.Wait() }
 		workers[c.Name] = r

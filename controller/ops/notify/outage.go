@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -141,7 +141,7 @@ func (w *OutageWatch) tell(ctx context.Context, a alert.Alert, repeat time.Durat
 	m := openAlertMessage(w.SystemID, a)
 	m.ID, m.Time = fmt.Sprintf("%s-%d-%d", m.Alert, w.since.Unix(), now.Sub(w.since)/repeat), now.UTC()
 	failures := make([]error, len(channels))
-	var wg sync.WaitGroup
+	var wg panics.WaitGroup
 	for i, c := range channels {
 		wg.Go(func() { failures[i] = w.Send(ctx, c.Name, m) })
 	}

@@ -5,10 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -28,7 +27,7 @@ func (s Service) compareRoles(ctx context.Context) ([]RestoreFinding, error) {
 	ctx, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()
 	found := make([][]RestoreFinding, len(clusters))
-	var group errgroup.Group
+	var group panics.ErrGroup
 	group.SetLimit(parallelRings)
 	for i, cluster := range clusters {
 		group.Go(func() error {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/transport"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -232,17 +233,21 @@ func (n *Node) startServices() {
 		return n.admits(ctx, method)
 	}
 	n.grpc = grpc.NewServer(append(transport.ServerOptions(), grpc.UnknownServiceHandler(n.serveFeature),
-		grpc.UnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, h grpc.UnaryHandler) (any, error) {
+		grpc.UnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, h grpc.UnaryHandler) (out any, err error) {
 			if err := guard(ctx, info.FullMethod); err != nil {
 				return nil, err
 			}
-			return h(ctx, req)
+			err = panics.Catch(n.cfg.Logger, info.FullMethod, func() (err error) {
+				out, err = h(ctx, req)
+				return err
+			})
+			return out, err
 		}),
 		grpc.StreamInterceptor(func(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, h grpc.StreamHandler) error {
 			if err := guard(ss.Context(), info.FullMethod); err != nil {
 				return err
 			}
-			return h(srv, ss)
+			return panics.Catch(n.cfg.Logger, info.FullMethod, func() error { return h(srv, ss) })
 		}))...)
 	clusterv1.RegisterClusterServiceServer(n.grpc, service{n: n})
 	clusterv1.RegisterAdmissionServiceServer(n.grpc, admission{n: n})

@@ -37,6 +37,9 @@ type Env struct {
 	// Events records audit events that no command describes. A handler in Apply uses state.Apply.Record instead.
 	Events *events.Recorder
 
+	// Panicked is written by Attempt and by the loops.
+	Panicked *Panicked
+
 	Clock  clockwork.Clock
 	Logger *slog.Logger
 }

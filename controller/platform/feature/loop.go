@@ -19,7 +19,7 @@ const (
 
 // Loop is a recurring background task.
 type Loop struct {
-	// Name identifies the loop in error logs.
+	// Name identifies the loop in error logs and conditions.
 	Name string
 	// AfterRestore is required. A loop without it is held.
 	AfterRestore RestoreMode
@@ -29,7 +29,7 @@ type Loop struct {
 	// runs on a controller there. Run must skip what duty.Covers denies.
 	ByTenant bool
 	// Every is the longest pause between two runs, Rest the shortest. A loop with neither runs once, until its context
-	// ends, and its error stops the controller.
+	// ends, and its error stops the controller. After a panic it starts again.
 	Every, Rest time.Duration
 	// Sparing is for work that grows with the fleet. After each run, the loop also pauses for four times the run's
 	// duration, up to 5 s.
@@ -37,13 +37,14 @@ type Loop struct {
 	// Wake names resources in the state. A change to any of them ends the pause.
 	Wake []string
 	// Run does the work once. An error is logged, and the work is tried again after the pause.
+	// So is a panic, which is also a health condition until the work succeeds.
 	Run func(ctx context.Context) error
 }
 
 // Repeat runs the loop until ctx ends.
 func (l Loop) Repeat(ctx context.Context, env Env) error {
 	if l.Every == 0 && l.Rest == 0 {
-		return l.Run(ctx)
+		return l.runUntilDone(ctx, env)
 	}
 	var wake <-chan struct{}
 	if len(l.Wake) > 0 {
@@ -54,7 +55,7 @@ func (l Loop) Repeat(ctx context.Context, env Env) error {
 	var rested time.Time
 	for env.pause(ctx, wake, l.Every) && env.pause(ctx, nil, max(l.Rest, env.Clock.Until(rested))) {
 		began := env.Clock.Now()
-		l.runOnce(ctx, env)
+		_ = env.Attempt(ctx, l.Name, func() error { return l.runOnce(ctx, env) }) // the error or panic is logged
 		if l.Sparing {
 			rested = env.Clock.Now().Add(min(4*env.Clock.Since(began), 5*time.Second))
 		}
@@ -62,7 +63,23 @@ func (l Loop) Repeat(ctx context.Context, env Env) error {
 	return nil
 }
 
-func (l Loop) runOnce(ctx context.Context, env Env) {
+// restartPause is the pause after a panic of a loop that has no interval.
+const restartPause = 5 * time.Second
+
+func (l Loop) runUntilDone(ctx context.Context, env Env) error {
+	for {
+		panicked, err := env.attempt(ctx, l.Name, func() error { return l.Run(ctx) })
+		if !panicked {
+			return err
+		}
+		if !env.pause(ctx, nil, restartPause) {
+			return nil
+		}
+	}
+}
+
+// runOnce returns nil if the work is another controller's.
+func (l Loop) runOnce(ctx context.Context, env Env) error {
 	if l.Leader {
 		while := env.Quorum.WhileLeader
 		if l.ByTenant && env.WhileOnDuty != nil {
@@ -73,11 +90,14 @@ func (l Loop) runOnce(ctx context.Context, env Env) {
 		defer cancel()
 	}
 	if ctx.Err() != nil {
-		return
+		return nil
 	}
-	if err := l.Run(ctx); err != nil && ctx.Err() == nil {
+
+	err := l.Run(ctx)
+	if err != nil && ctx.Err() == nil {
 		env.Logger.Warn("background work failed; trying again", "work", l.Name, "error", err)
 	}
+	return err
 }
 
 // pause blocks until wake is signalled, d has passed or ctx is done. It returns false if ctx is done.

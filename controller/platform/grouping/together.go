@@ -3,6 +3,8 @@ package grouping
 import (
 	"context"
 	"sync"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 )
 
 // Together calls do for each i below n, and returns when all calls have. It holds the first proposal of each call that
@@ -12,7 +14,7 @@ import (
 func Together(ctx context.Context, n, width int, do func(ctx context.Context, i int)) {
 	members := make([]member, n)
 	running := make(chan struct{}, width)
-	var returned sync.WaitGroup
+	var returned panics.WaitGroup
 	for i := range members {
 		running <- struct{}{}
 		m := &members[i]

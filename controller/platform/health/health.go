@@ -7,9 +7,12 @@ package health
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 )
 
 // Observation holds every condition of the system at one time.
@@ -25,7 +28,12 @@ type Observation struct {
 type Source func(ctx context.Context) ([]Condition, error)
 
 // Sources holds the sources of all features. It is complete before the controller serves requests.
-type Sources struct{ local, slow []Source }
+type Sources struct {
+	// Logger gets the stack of a source that panics.
+	Logger *slog.Logger
+
+	local, slow []Source
+}
 
 // Add adds the sources of one feature. Either may be nil. See feature.Feature for their difference.
 func (s *Sources) Add(conditions, diagnose Source) {
@@ -38,7 +46,7 @@ func (s *Sources) Add(conditions, diagnose Source) {
 }
 
 // Conditions returns the conditions that the status shows.
-func (s *Sources) Conditions(ctx context.Context) []Condition { return collect(ctx, s.local) }
+func (s *Sources) Conditions(ctx context.Context) []Condition { return s.collect(ctx, s.local) }
 
 // diagnoseTimeout limits the checks that ask other controllers.
 const diagnoseTimeout = 10 * time.Second
@@ -47,7 +55,7 @@ const diagnoseTimeout = 10 * time.Second
 func (s *Sources) Diagnose(ctx context.Context) []Condition {
 	ctx, cancel := context.WithTimeout(ctx, diagnoseTimeout)
 	defer cancel()
-	return collect(ctx, s.slow)
+	return s.collect(ctx, s.slow)
 }
 
 // CheckFailed is the type of the condition that stands in for those of a source that failed.
@@ -63,13 +71,16 @@ func Failure(err error) Condition {
 }
 
 // collect asks all sources at once, and keeps their order in the result.
-func collect(ctx context.Context, sources []Source) []Condition {
+func (s *Sources) collect(ctx context.Context, sources []Source) []Condition {
 	found := make([][]Condition, len(sources))
 	var wg sync.WaitGroup
 	for i, source := range sources {
 		wg.Go(func() {
-			var err error
-			if found[i], err = source(ctx); err != nil {
+			err := panics.Catch(s.Logger, "health check", func() (err error) {
+				found[i], err = source(ctx)
+				return err
+			})
+			if err != nil {
 				found[i] = append(found[i], Failure(err))
 			}
 		})

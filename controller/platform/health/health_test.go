@@ -3,6 +3,8 @@ package health
 import (
 	"context"
 	"errors"
+	"log/slog"
+	"slices"
 	"testing"
 )
 
@@ -27,5 +29,23 @@ func TestAFailingSourceHidesNoOther(t *testing.T) {
 	}
 	if got = s.Diagnose(t.Context()); len(got) != 1 || got[0].Type != "slow" {
 		t.Errorf("diagnosis: %v", got)
+	}
+}
+
+func TestASourceThatPanicsHidesNoOther(t *testing.T) {
+	broken := func(context.Context) ([]Condition, error) { panic("a defect") }
+	sound := func(context.Context) ([]Condition, error) { return []Condition{{Type: "sound"}}, nil }
+	s := Sources{Logger: slog.New(slog.DiscardHandler)}
+	s.Add(broken, broken)
+	s.Add(sound, sound)
+
+	for name, ask := range map[string]func(context.Context) []Condition{"status": s.Conditions, "doctor": s.Diagnose} {
+		var got []string
+		for _, c := range ask(t.Context()) {
+			got = append(got, c.Type)
+		}
+		if want := []string{CheckFailed, "sound"}; !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
 	}
 }

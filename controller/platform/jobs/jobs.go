@@ -14,6 +14,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -191,7 +192,10 @@ func (j *Jobs) runToEnd(ctx context.Context, r Request) (Job, error) {
 	if err != nil {
 		return job, err
 	}
-	job.Result, err = (&Run{Job: job, jobs: j}).call(ctx)
+	err = panics.Catch(j.Logger, "job "+job.Kind, func() (err error) {
+		job.Result, err = (&Run{Job: job, jobs: j}).call(ctx)
+		return err
+	})
 	job.State = Succeeded
 	return job, err
 }

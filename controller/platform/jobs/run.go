@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"runtime/debug"
 	"sync"
 	"time"
 
@@ -97,13 +96,8 @@ func (r *Run) leaseStatus() (age time.Duration, unsaved bool) {
 	return r.jobs.Clock.Since(r.renewed), r.progress != r.saved
 }
 
-// call runs the kind's function and encodes its result. A panic fails the job and spares the controller.
+// call runs the kind's function and encodes its result.
 func (r *Run) call(ctx context.Context) (result json.RawMessage, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
-		}
-	}()
 	value, err := r.jobs.kinds[r.Kind].Run(ctx, r)
 	if err != nil || value == nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -103,7 +104,11 @@ func (j *Jobs) launch(job Job, authorized bool) bool {
 
 func (j *Jobs) execute(run *Run, authorized bool) {
 	ctx, stop := context.WithCancelCause(j.life)
-	result, err := j.attempt(ctx, stop, run, authorized)
+	var result []byte
+	err := panics.Catch(j.Logger, "job "+run.Kind, func() (err error) {
+		result, err = j.attempt(ctx, stop, run, authorized)
+		return err
+	})
 	cause := context.Cause(ctx)
 	stop(nil)
 	next, why := outcome(err, cause)
@@ -127,7 +132,8 @@ func (j *Jobs) attempt(ctx context.Context, stop context.CancelCauseFunc, run *R
 	if run.Name != "" {
 		ticker := j.Clock.NewTicker(tick)
 		defer ticker.Stop()
-		j.work.Go(func() { stop(j.supervise(ctx, run, ticker.Chan())) })
+		supervise := func() error { return j.supervise(ctx, run, ticker.Chan()) }
+		j.work.Go(func() { stop(panics.Catch(j.Logger, "supervise job "+run.Kind, supervise)) })
 	}
 	return run.call(ctx)
 }

@@ -2,10 +2,9 @@ package rest
 
 import (
 	"context"
-	"fmt"
 	"net/http"
-	"runtime/debug"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -22,11 +21,15 @@ func (s *API) Item(ctx context.Context, path, key string, do func(ctx context.Co
 		q.Idempotency = idempotencyOf(q.Caller.Actor, path, key)
 	}
 	ctx = withRequest(ctx, q)
-	err := recovering(ctx, do)
+	try := func() error { // recoverPanic would fail the whole batch
+		return panics.Catch(s.Logger, "POST "+path, func() error { return do(ctx) })
+	}
+
+	err := try()
 	if fault.Is(err, fault.NotFound) || fault.HasReason(err, "no-issuer") {
 		again, reason := s.missing(ctx, true, nil, err)
 		if err = reason; again {
-			err = recovering(ctx, do)
+			err = try()
 		}
 	}
 	if err == nil {
@@ -35,14 +38,4 @@ func (s *API) Item(ctx context.Context, path, key string, do func(ctx context.Co
 	p := s.reported(ctx, err)
 	s.auditRefusal(ctx, http.MethodPost, q.path, nil)
 	return p
-}
-
-// recovering turns a panic into an error. recoverPanic does not cover the goroutine of an item.
-func recovering(ctx context.Context, do func(ctx context.Context) error) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
-		}
-	}()
-	return do(ctx)
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
-	"runtime/debug"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -19,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -195,7 +195,9 @@ func (s *API) recoverPanic(next http.Handler) http.Handler {
 			if p == http.ErrAbortHandler {
 				panic(p)
 			}
-			s.Logger.Error("request failed", "panic", fmt.Sprint(p), "stack", string(debug.Stack()), "requestId", RequestOf(r.Context()).id)
+
+			log := s.Logger.With("requestId", RequestOf(r.Context()).id)
+			_ = panics.Report(log, "REST request", p) // the answer keeps the reason that earlier releases gave
 			writeProblem(w, r, fault.New(fault.Internal, "internal", "panic"))
 		}()
 		next.ServeHTTP(w, r)

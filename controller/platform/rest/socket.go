@@ -16,6 +16,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humachi"
 	"github.com/go-chi/chi/v5"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -103,7 +104,7 @@ type socket struct {
 	router  http.Handler
 	upgrade *http.Request
 	conn    *websocket.Conn
-	running sync.WaitGroup
+	running panics.WaitGroup
 
 	mu            sync.Mutex
 	subscriptions map[string]*subscription

@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humachi"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -130,7 +131,7 @@ func (s *API) watch(w http.ResponseWriter, r *http.Request) error {
 	tick := s.Clock.NewTicker(s.Limits.Bookmark)
 	defer tick.Stop()
 	for {
-		if err := st.send(ctx); err != nil {
+		if err := panics.Catch(s.Logger, "watch "+collection, func() error { return st.send(ctx) }); err != nil {
 			_ = st.event(errorEvent(st.since, err)) // the client may already be gone
 			return nil
 		}

@@ -185,7 +185,14 @@ func (s *Store) View(ctx context.Context, fn func(ctx context.Context, q Querier
 	stop := context.AfterFunc(g.life, cancel)
 	defer stop()
 	spoiled := true
-	defer func() { g.give(r, spoiled) }()
+	r.results = &results{}
+	defer func() {
+		if spoiled {
+			r.results.close()
+		}
+		r.results = nil
+		g.give(r, spoiled)
+	}()
 	if _, err := r.ExecContext(context.Background(), "BEGIN"); err != nil {
 		return err
 	}

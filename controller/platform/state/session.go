@@ -24,6 +24,8 @@ type session struct {
 	indexed openBlock
 	// inForce holds the schemas that a reader has seen in force, where they stay. It is nil in the writer, which may roll back.
 	inForce map[int]bool
+	// results is nil outside of View.
+	results *results
 }
 
 func openSession(ctx context.Context, db *sql.DB, pragmas ...string) (*session, error) {
@@ -37,13 +39,37 @@ func openSession(ctx context.Context, db *sql.DB, pragmas ...string) (*session, 
 // QueryContext implements Querier.
 func (s *session) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
 	s.reads.Note(query)
-	return s.Conn.QueryContext(ctx, query, args...)
+	rows, err := s.Conn.QueryContext(ctx, query, args...)
+	if err == nil && s.results != nil {
+		s.results.sets = append(s.results.sets, rows)
+	}
+	return rows, err
 }
 
 // QueryRowContext implements Querier.
 func (s *session) QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row {
 	s.reads.Note(query)
-	return s.Conn.QueryRowContext(ctx, query, args...)
+	row := s.Conn.QueryRowContext(ctx, query, args...)
+	if s.results != nil {
+		s.results.rows = append(s.results.rows, row)
+	}
+	return row
+}
+
+// results are the answers to the queries of one read. A panic may leave some of them open.
+type results struct {
+	sets []*sql.Rows
+	rows []*sql.Row
+}
+
+// close must come before the session's Close. That frees the statements, which open results still use.
+func (r *results) close() {
+	for _, set := range r.sets {
+		set.Close()
+	}
+	for _, row := range r.rows {
+		_ = row.Scan() // a Row has no Close, but each Scan closes it
+	}
 }
 
 // DerivedLists implements derived.Holder.

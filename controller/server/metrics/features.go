@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 )
 
 // featureCollector collects the metrics of all features, and the controller's own, at each scrape.
@@ -35,16 +36,22 @@ func (c featureCollector) Collect(ch chan<- prometheus.Metric) {
 	defer cancel()
 	feature.Gauge(ch, identityEnd, float64(c.Identity.Leaf().NotAfter.Unix()), "controller")
 	feature.Gauge(ch, sealedNow, truth(!c.Keyring.Unsealed()))
-	readable := true
+	feature.Gauge(ch, stateRead, truth(c.collectFeatures(ctx, ch)))
+}
+
+// collectFeatures catches panics itself, because Prometheus would fail the whole scrape.
+func (c featureCollector) collectFeatures(ctx context.Context, ch chan<- prometheus.Metric) (readable bool) {
+	readable = true
 	for _, f := range c.Features {
 		for _, m := range f.Metrics {
-			if err := m.Collect(ctx, ch); err != nil {
+			err := panics.Catch(c.Logger, "collect metrics", func() error { return m.Collect(ctx, ch) })
+			if err != nil {
 				c.Logger.Warn("failed to read a part of the metrics", "error", err)
 				readable = false
 			}
 		}
 	}
-	feature.Gauge(ch, stateRead, truth(readable))
+	return readable
 }
 
 func truth(b bool) float64 {

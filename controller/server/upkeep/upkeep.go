@@ -8,10 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
@@ -31,19 +30,23 @@ type Upkeep struct {
 	takesAgents, issues atomic.Bool
 }
 
-// Run runs all loops until ctx ends.
-func (u *Upkeep) Run(ctx context.Context, agents *agentapi.Server) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return u.unsealLoop(ctx) })
-	group.Go(func() error { return u.identityLoop(ctx) })
-	group.Go(func() error { return u.verifyLoop(ctx) })
-	group.Go(func() error { return u.agentsLoop(ctx, agents) })
-	group.Go(func() error { return u.regionsLoop(ctx, agents) })
-	group.Go(func() error { return memoryLoop(ctx) })
-	group.Go(func() error { return u.reserveLoop(ctx) })
-	group.Go(func() error { return u.ticketLoop(ctx) })
-	group.Go(func() error { return u.systemCALoop(ctx, agents) })
-	return group.Wait()
+// Loops returns all loops. Each runs until its context ends.
+func (u *Upkeep) Loops(agents *agentapi.Server) []feature.Loop {
+	withAgents := func(run func(context.Context, *agentapi.Server) error) func(context.Context) error {
+		return func(ctx context.Context) error { return run(ctx, agents) }
+	}
+
+	return []feature.Loop{
+		{Name: "open the keyring", Run: u.unsealLoop},
+		{Name: "renew the controller's identity", Run: u.identityLoop},
+		{Name: "compare the states of the controllers", Run: u.verifyLoop},
+		{Name: "send agents away without a leader", Run: withAgents(u.agentsLoop)},
+		{Name: "list the controllers for agents", Run: withAgents(u.regionsLoop)},
+		{Name: "tune the garbage collector", Run: memoryLoop},
+		{Name: "reserve disk space", Run: u.reserveLoop},
+		{Name: "rotate the session ticket keys", Run: u.ticketLoop},
+		{Name: "serve the rotation of the system CA", Run: withAgents(u.systemCALoop)},
+	}
 }
 
 // wait blocks until wake is signalled, d has passed or ctx is done. It returns false if ctx is done.

@@ -4,7 +4,6 @@ package directoryapi
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/directory"
@@ -12,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/oidc"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
@@ -62,7 +62,7 @@ func (a *api) loginSources(context.Context) (all []login.Source, _ error) {
 // probe tests all sources at once, and then at each interval, until ctx ends.
 func (a *api) probe(ctx context.Context) error {
 	for {
-		var wg sync.WaitGroup
+		var wg panics.WaitGroup
 		for _, s := range a.sources {
 			wg.Go(func() { s.Test(ctx) })
 		}

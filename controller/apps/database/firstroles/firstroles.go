@@ -23,7 +23,8 @@ import (
 
 // Writer returns the function by which a migration works on roles.
 func Writer(db *database.Service) migration.RoleWriter {
-	all := &jobs{write: func(ctx context.Context, work migration.RoleWork) ([]string, error) { return writer{db, work}.run(ctx) }}
+	write := func(ctx context.Context, work migration.RoleWork) ([]string, error) { return writer{db, work}.run(ctx) }
+	all := &jobs{write: write, log: db.Logger}
 	return all.await
 }
 

@@ -5,10 +5,12 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -22,6 +24,7 @@ const (
 // jobs lets work outlast its request. A cluster has one job at a time, and a retry of the same work waits for that job.
 type jobs struct {
 	write     migration.RoleWriter
+	log       *slog.Logger
 	byCluster sync.Map
 }
 
@@ -63,7 +66,10 @@ func (all *jobs) run(ctx context.Context, j *job, work migration.RoleWork) {
 	ctx, cancel := context.WithTimeout(ctx, jobLimit)
 	defer cancel()
 
-	j.covered, j.err = all.write(ctx, work)
+	j.err = panics.Catch(all.log, "write the first roles", func() (err error) {
+		j.covered, err = all.write(ctx, work)
+		return err
+	})
 	close(j.done)
 	cluster := work.Cluster // the timer must not hold the passwords
 	time.AfterFunc(keepResult, func() { all.byCluster.CompareAndDelete(cluster, j) })

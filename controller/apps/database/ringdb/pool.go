@@ -6,8 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -135,7 +134,7 @@ func (p *Pool) Any(ctx context.Context, nodes []Node, work func(*Conn) error) er
 // Each runs work on all nodes, and returns the error of each.
 func (p *Pool) Each(ctx context.Context, nodes []Node, work func(i int, c *Conn) error) []error {
 	errs := make([]error, len(nodes))
-	var g errgroup.Group
+	var g panics.ErrGroup
 	g.SetLimit(maxParallelNodes)
 	for i, node := range nodes {
 		g.Go(func() error {

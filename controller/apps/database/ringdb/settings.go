@@ -9,8 +9,8 @@ import (
 	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
-	"golang.org/x/sync/errgroup"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -76,7 +76,7 @@ func (c *Conn) Settings(ctx context.Context) (s Settings, err error) {
 
 // readSettings sends one query for each name, all at once. A guardrail may refuse several keys, and the whole table may hold passwords.
 func (c *Conn) readSettings(ctx context.Context, names ...string) (map[string]string, error) {
-	var group errgroup.Group
+	var group panics.ErrGroup
 	var mu sync.Mutex
 	values := map[string]string{}
 

@@ -7,6 +7,7 @@ import (
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -59,12 +60,17 @@ const loginRepairPause = 20 * time.Millisecond
 // At LOCAL_ONE, any node may read a role from the new replica, which is empty. Once this node's cache has expired, the session
 // could no longer repair anything. The statement itself can take longer than that, because it waits for the schema to spread.
 func (c *Conn) AlterAuth(ctx context.Context, cql string) error {
-	done := make(chan error, 1)
-	go func() { done <- c.alterAuth(ctx, cql) }()
+	var statement panics.ErrGroup
+	done := make(chan struct{})
+	statement.Go(func() error {
+		defer close(done)
+		return c.alterAuth(ctx, cql)
+	})
 
 	for {
 		select {
-		case err := <-done:
+		case <-done:
+			err := statement.Wait()
 			if err == nil {
 				c.repairLogins(ctx)
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -76,7 +77,7 @@ func (p *Peers) Tokens(ctx context.Context, own *hsm.Tokens) (out []Token, err e
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var mu sync.Mutex
-	var wg sync.WaitGroup
+	var wg panics.WaitGroup
 	ask := func(m consensus.Member) {
 		var r *clusterv1.HSMTokensResponse
 		a, err := p.adminClient(ctx, m.Name, own)

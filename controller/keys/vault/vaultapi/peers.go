@@ -3,13 +3,13 @@ package vaultapi
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -85,7 +85,7 @@ func askAll[T any](ctx context.Context, d Deps, ask func(ctx context.Context, co
 		return nil, err
 	}
 	out := make([]T, len(names))
-	var wg sync.WaitGroup
+	var wg panics.WaitGroup
 	for i, name := range names {
 		wg.Go(func() { out[i] = ask(ctx, name) })
 	}

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/jonboulle/clockwork"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 )
 
 // Table has one partition for each segment. The rows follow the file: the filter of terms, the searchable fields, the
@@ -38,7 +38,7 @@ func (s Store) Put(ctx context.Context, id string, file []byte) error {
 	if archive.IDOf(file) != id {
 		return archive.ErrDamaged
 	}
-	g, writing := errgroup.WithContext(ctx)
+	g, writing := panics.WithContext(ctx)
 	g.SetLimit(parallelWrites)
 	for i, chunk := range slices.Collect(slices.Chunk(file, chunkSize)) {
 		// Every write sets the time, so that the rest of an interrupted one is found and removed.

@@ -4,13 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -44,7 +44,7 @@ func (d Deps) slowConditions(ctx context.Context, members []consensus.MemberStat
 ) {
 	peers := d.Env.Quorum.Peers()
 	found, answered := make([][]health.Condition, len(peers)), make([]bool, len(peers))
-	var wg sync.WaitGroup
+	var wg panics.WaitGroup
 	for i, peer := range peers {
 		if slices.ContainsFunc(members, func(m consensus.MemberStatus) bool { return m.Name == peer && m.Reachable }) {
 			wg.Go(func() { found[i], answered[i] = d.askPeer(ctx, peer) })
