@@ -106,7 +106,7 @@ export async function act(page, label, fields, ...buttons) {
 }
 
 /** Fills fields by their labels. A Buffer is the content of a file. */
-async function fill(dialog, fields) {
+export async function fill(dialog, fields) {
   for (const [name, value] of Object.entries(fields)) {
     const input = field(dialog, name)
     if (Buffer.isBuffer(value)) await input.setInputFiles({ name: 'file', mimeType: 'text/plain', buffer: value })

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { after } from 'node:test'
 import { connect } from 'node:tls'
-import { act, browser, button, confirm, look, saved, scenario, see, submit, visit } from './browser.mjs'
+import { act, browser, button, confirm, fill, look, saved, scenario, see, submit, visit } from './browser.mjs'
 import { admin, createUser, eventually, logIn, tenant } from './system.mjs'
 
 const nodes = JSON.parse(process.env.CSM_NODES)
@@ -80,6 +80,18 @@ scenario('legacy: the operator replaces its node, forgets it, and deletes the cl
 
 let passwords
 
+const savePasswords = async (dialog) => readFileSync(await saved(page, () => button(dialog, 'Save the file').click()))
+
+async function giveBack(dialog, file) {
+  await fill(dialog, { 'The saved file': file })
+  await dialog.locator('form:valid').waitFor()
+}
+
+async function cannotSend(dialog) {
+  await button(dialog, 'Send to the cluster').click()
+  await dialog.locator('input[type=file]:invalid:focus').waitFor()
+}
+
 scenario('shop: the operator secures a cluster', async () => {
   await addCluster('shop', `n1 ${nodes.shop.Address}`, 'restart')
   await eventually(async () => !(await admin(`${tenant}/clusters/shop/migrations:planSecure`, {})).blockers?.length)
@@ -99,12 +111,24 @@ scenario('shop: the operator secures a cluster', async () => {
   await submit(page, 'Take over', { Reason })
 
   const dialog = await act(page, 'Set the passwords', { 'Roles for': 'orders' }, 'Show the plan')
-  passwords = readFileSync(await saved(page, () => button(dialog, 'Save the file').click()))
+  passwords = await savePasswords(dialog)
   await look(page, 'secure-passwords')
+  await giveBack(dialog, passwords)
   await confirm(page)
   await button(page, 'Add an application').waitFor()
   await button(page, 'Confirm the passwords').waitFor(restarts)
-  await submit(page, 'Confirm the passwords', { File: passwords })
+
+  // The last request retires cassandra. A replaced password must come back from its file first.
+  await act(page, 'Confirm the passwords', { 'Saved passwords': 'lost' }, 'Show the plan')
+  await savePasswords(dialog)
+  await cannotSend(dialog)
+  await fill(dialog, { 'The saved file': passwords })
+  await see(dialog, 'does not have the new passwords')
+  await cannotSend(dialog)
+
+  await button(dialog, 'Back').click()
+  await fill(dialog, { 'Saved passwords': 'file', File: passwords })
+  await confirm(page)
   await protection('No default password').getByText('On, tested').waitFor(restarts)
   await button(verdict, 'Connect an application').waitFor(restarts)
   await see(port('Clients with a certificate'), '9042')

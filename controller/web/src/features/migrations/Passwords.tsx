@@ -1,5 +1,6 @@
 import { Button, Text } from '@mantine/core'
 import { Download } from 'lucide-react'
+import { useState } from 'react'
 import type { Schemas } from '@/api'
 import { api } from '@/api'
 import { useUser } from '@/session/session'
@@ -9,6 +10,7 @@ import { actorName, lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
 import { saveFile } from '@/ui/download'
 import type { Values } from '@/ui/Fields'
+import { FileField } from '@/ui/form/FileField'
 import { Notice } from '@/ui/Notice'
 
 type Logins = Pick<Schemas['RingLogins'], 'superuser' | 'applications'>
@@ -38,6 +40,31 @@ function complete({ file, superuser, applications }: Values, written: string[]) 
     applications: [...(saved.applications ?? []), ...roles.map(newLogin)],
   }
   return { logins, added: superuser ? [superuser, ...roles] : roles }
+}
+
+function holdsAll(file: string, { superuser, applications }: Logins) {
+  try {
+    const saved = readLogins(file)
+    const held = [saved.superuser, ...(saved.applications ?? [])]
+    return [superuser, ...(applications ?? [])].every(
+      (login) => !login || held.some((other) => other?.role === login.role && other.password === login.password),
+    )
+  } catch {
+    return false
+  }
+}
+
+/** Any request may retire the role cassandra, so the form sends no password that only this page holds. */
+function SavedFile({ logins }: { logins: Logins }) {
+  const [file, setFile] = useState('')
+  return (
+    <FileField
+      field={{ key: 'saved', label: 'The saved file', description: 'Choose it from where you keep it', required: true }}
+      value={file}
+      onChange={setFile}
+      problemOf={(text) => (holdsAll(text, logins) ? undefined : 'This file does not have the new passwords.')}
+    />
+  )
 }
 
 /** Only one person sends the passwords of a migration, so a colleague takes it over first. */
@@ -121,21 +148,23 @@ export function Passwords({
         added.length === 0 ? (
           <Text>The cluster gets the passwords in your file. Keep that file: CSM has no copy.</Text>
         ) : (
-          <Notice tone="warn" title={`Save the new passwords of ${someOf(added)} first`}>
-            <Text>CSM keeps no copy, and asks for this file again before it ends the default login.</Text>
-            <Button
-              variant="default"
-              mt="xs"
-              w="fit-content"
-              leftSection={<Download size={16} />}
-              onClick={() => saveFile(fileName, `${JSON.stringify(logins, null, 2)}\n`)}
-            >
-              Save the file
-            </Button>
-          </Notice>
+          <>
+            <Notice tone="warn" title={`Save the new passwords of ${someOf(added)} first`}>
+              <Text>CSM keeps no copy, and asks for this file again before it ends the default login.</Text>
+              <Button
+                variant="default"
+                mt="xs"
+                w="fit-content"
+                leftSection={<Download size={16} />}
+                onClick={() => saveFile(fileName, `${JSON.stringify(logins, null, 2)}\n`)}
+              >
+                Save the file
+              </Button>
+            </Notice>
+            <SavedFile logins={logins} />
+          </>
         )
       }
-      typeToConfirm={({ added }) => (added.length > 0 ? 'saved' : undefined)}
       body={({ role, password = '' }, { logins }) => ({ ...logins, current: role ? { role, password } : undefined })}
       doneText="The cluster has the passwords"
       command={({ applications }) => [

@@ -9,15 +9,20 @@ export function FileField({
   field,
   value,
   onChange,
+  problemOf,
 }: {
   field: Field
   value: string
   onChange: (value: string) => void
+  /** Says what is wrong with the text. The browser then does not submit the form. */
+  problemOf?: (text: string) => string | undefined
 }) {
   async function read(input: HTMLInputElement) {
     const file = input.files?.[0]
+    input.setCustomValidity('The file is still being read.')
     const text = file && file.size <= maxBytes ? await file.text().catch(() => '') : ''
-    input.setCustomValidity(file && !text ? 'The file is empty, unreadable, or larger than 1 MiB.' : '')
+    const problem = text ? problemOf?.(text) : 'The file is empty, unreadable, or larger than 1 MiB.'
+    input.setCustomValidity((file && problem) ?? '')
     onChange(text)
   }
   return (
@@ -27,6 +32,7 @@ export function FileField({
       label={field.label}
       description={field.description}
       withAsterisk={field.required}
+      error={value && problemOf?.(value)}
       required={field.required && !value}
       onChange={({ target }) => read(target)}
     />
