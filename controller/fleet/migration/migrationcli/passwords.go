@@ -3,12 +3,14 @@ package migrationcli
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -23,17 +25,20 @@ import (
 
 const maxPasswordFile = 64 << 10
 
-// passwords are the logins that the operator holds. Each is on disk before it is sent, so no interruption loses one.
+// passwords are the logins that the operator holds. Each is read from its file just before it is sent, so no
+// interruption loses one. Several commands may share the file.
 type passwords struct {
 	file, newSuperuser string
 	apps               []string
 	// current is an existing superuser, whose password is in currentFile.
 	current     api.RingLogin
 	currentFile string
-	// saved is the content of file.
+	// saved is the content of file at the last read.
 	saved api.RingLogins
-	// unsent are the roles whose passwords this run has made, until the ring has them.
-	unsent []string
+	// unsent are the passwords that this command has made, while neither the ring nor another command can have them.
+	unsent []api.RingLogin
+	// claim marks the lock file while there are unsent passwords.
+	claim string
 	// maybeSent is true after a failed request that may have written some of them.
 	maybeSent bool
 	// metOtherState is true after a refusal for the migration's state. Such a request wrote roles only if the migration has ended.
@@ -60,30 +65,62 @@ func readSmall(path string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, maxPasswordFile))
 }
 
+// isStream reports whether a path is a pipe, such as that of a password manager. It can be read only once.
+func isStream(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.Mode().IsRegular() && !info.IsDir()
+}
+
 // load reads the files, and checks the names before any node restarts.
 func (p *passwords) load(cluster string) error {
 	if p.currentFile != "" || p.current.Role != tlschange.DefaultRole {
-		data, err := readSmall(p.currentFile)
-		if p.current.Password = strings.TrimRight(string(data), "\r\n"); err != nil || p.current.Password == "" {
-			return fault.New(fault.Invalid, "no-password", "cannot read the password of %.60q from %q", p.current.Role, p.currentFile).
-				Do("name a file that holds it with --password-file")
+		if err := p.readCurrent(); err != nil {
+			return err
 		}
 	}
+
 	p.file, p.wantsSuperuser = cmp.Or(p.file, cluster+"-passwords.json"), p.newSuperuser != ""
+	return p.read()
+}
+
+func (p *passwords) readCurrent() error {
+	data, err := readSmall(p.currentFile)
+	p.current.Password = strings.TrimRight(string(data), "\r\n")
+	if err != nil || p.current.Password == "" {
+		return fault.New(fault.Invalid, "no-password", "cannot read the password of %.60q from %q", p.current.Role, p.currentFile).
+			Do("name a file that holds it with --password-file")
+	}
+	return nil
+}
+
+// read replaces saved by the file's content. A missing file has no passwords.
+func (p *passwords) read() error {
+	var saved api.RingLogins
 	data, err := readSmall(p.file)
 	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(data, []byte("\ufeff"))))
-	if decoder.DisallowUnknownFields(); err == nil && decoder.Decode(&p.saved) != nil {
+	if decoder.DisallowUnknownFields(); err == nil && decoder.Decode(&saved) != nil {
 		err = errors.New("it is not the JSON that this command writes") // the decoder's message may quote a password
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fault.Wrap(err, fault.Invalid, "bad-passwords", "cannot use %s", p.file).Do("correct it, or name another with --passwords")
+		return p.errUnusable(err)
 	}
-	if s := p.saved.Superuser; s != nil && cmp.Or(p.newSuperuser, s.Role) != s.Role {
-		return fault.New(fault.Invalid, "bad-login", "%s names the superuser %.60q", p.file, s.Role).Do("change the name in that file")
-	} else if s != nil {
+	p.saved = saved
+
+	if s := saved.Superuser; s != nil {
+		if p.wantsSuperuser && p.newSuperuser != s.Role {
+			return fault.New(fault.Invalid, "bad-login", "%s names the superuser %.60q", p.file, s.Role).Do("change the name in that file")
+		}
 		p.newSuperuser = s.Role
 	}
 	p.newSuperuser = cmp.Or(p.newSuperuser, "admin")
+	return p.checkNames()
+}
+
+func (p *passwords) errUnusable(cause error) error {
+	return fault.Wrap(cause, fault.Invalid, "bad-passwords", "cannot use %s", p.file).Do("correct it, or name another with --passwords")
+}
+
+func (p *passwords) checkNames() error {
 	taken := []string{"", tlschange.DefaultRole, "anonymous"}
 	for _, name := range append([]string{p.newSuperuser}, p.apps...) {
 		if slices.Contains(taken, name) || strings.Contains(name, "'") {
@@ -140,64 +177,197 @@ func (p *passwords) checkLogins(plan *api.SecurePlan) error {
 	return nil
 }
 
-// generate adds the missing passwords to the file.
+// update locks the file and reads it again. It then calls change, and saves the result if change returns true.
+// A file that needs no change may be read-only, or a pipe.
+func (p *passwords) update(ctx context.Context, change func() (changed bool)) error {
+	path := p.target()
+	unlocked := errors.New("it is a pipe")
+	if !isStream(p.file) {
+		var lock *passwordLock
+		lock, unlocked = lockPasswords(ctx, path)
+		if unlocked != nil && !errors.Is(unlocked, errCannotLock) {
+			return p.errUnusable(unlocked)
+		}
+
+		if lock == nil || lock.claim != p.claim {
+			p.keepAll()
+		}
+		if lock != nil {
+			defer func() { lock.release(p.claim) }()
+		}
+		if err := p.read(); err != nil {
+			return err
+		}
+	}
+
+	if !change() {
+		return nil
+	}
+
+	err := unlocked
+	if err == nil {
+		err = p.save(path)
+	}
+	if err != nil {
+		return fault.Wrap(err, fault.Invalid, "bad-passwords", "cannot write %s", p.file).Do("name another file with --passwords")
+	}
+	return nil
+}
+
+// target follows symbolic links, so that all names of the file share one lock and one content.
+func (p *passwords) target() string {
+	if path, err := filepath.EvalSymlinks(p.file); err == nil {
+		return path
+	}
+	return p.file
+}
+
+func (p *passwords) save(path string) error {
+	if p.saved.Superuser == nil && len(p.saved.Applications) == 0 {
+		return os.Remove(path)
+	}
+
+	data, _ := json.MarshalIndent(p.saved, "", "  ") // cannot fail for strings
+	return atomicfile.Replace(path, append(data, '\n'), 0o600)
+}
+
+// keepAll gives up the right to withdraw passwords.
+func (p *passwords) keepAll() { p.unsent, p.claim = nil, "" }
+
+// dropClaim removes the lock file, if this command has left one.
+func (p *passwords) dropClaim(ctx context.Context) {
+	if p.claim == "" {
+		return
+	}
+
+	p.keepAll()
+	if lock, err := lockPasswords(ctx, p.target()); err == nil { // a claim that stays does no harm
+		lock.release("")
+	}
+}
+
+// generate adds the missing passwords to the file, and keeps those that another command has added.
 func (p *passwords) generate(s *cli.Session, stages []api.SecureStage, written []string, rolesWritten bool) error {
 	if !writesRoles(stages) && !rolesWritten {
 		return nil
 	}
 
-	added := p.newApps(written)
-	for _, name := range added {
-		p.saved.Applications = append(p.saved.Applications, api.RingLogin{Role: name, Password: rand.Text()})
-	}
-	if p.createsSuperuser(stages, written) {
-		if slices.Contains(written, p.newSuperuser) {
-			err := s.Confirm(cli.Change{Verb: "replace the password of", Name: p.newSuperuser,
-				Effects: []string{p.file + " does not have it; if another file does, stop here and use --passwords"}})
-			if err != nil {
-				return err
-			}
+	mayReplace := p.createsSuperuser(stages, written) && slices.Contains(written, p.newSuperuser)
+	if mayReplace {
+		err := s.Confirm(cli.Change{Verb: "replace the password of", Name: p.newSuperuser,
+			Effects: []string{p.file + " does not have it; if another file does, stop here and use --passwords"}})
+		if err != nil {
+			return err
 		}
-		p.saved.Superuser, added = &api.RingLogin{Role: p.newSuperuser, Password: rand.Text()}, append(added, p.newSuperuser)
-	}
-	if len(added) == 0 {
-		return nil
 	}
 
-	if err := p.save(); err != nil {
-		return fault.Wrap(err, fault.Invalid, "bad-passwords", "cannot write %s", p.file).Do("name another file with --passwords")
+	var added []api.RingLogin
+	var lost error
+	err := p.update(s.Cmd.Context(), func() bool {
+		creates := p.createsSuperuser(stages, written)
+		if creates && slices.Contains(written, p.newSuperuser) && !mayReplace {
+			lost = p.errLost(p.newSuperuser)
+			return false
+		}
+
+		for _, name := range p.newApps(written) {
+			added = append(added, api.RingLogin{Role: name, Password: rand.Text()})
+		}
+		p.saved.Applications = append(p.saved.Applications, added...)
+		if creates {
+			p.saved.Superuser = &api.RingLogin{Role: p.newSuperuser, Password: rand.Text()}
+			added = append(added, *p.saved.Superuser)
+		}
+
+		if len(added) > 0 {
+			p.unsent, p.claim = added, rand.Text()
+		}
+		return len(added) > 0
+	})
+	if err := cmp.Or(err, lost); err != nil || len(added) == 0 {
+		return err
 	}
-	p.unsent = added
-	s.Say("saved the passwords of %s in %s", strings.Join(added, ", "), p.file)
+
+	s.Say("saved the passwords of %s in %s", rolesOf(added), p.file)
 	return nil
 }
 
-func (p *passwords) save() error {
-	if p.saved.Superuser == nil && len(p.saved.Applications) == 0 {
-		return os.Remove(p.file)
-	}
-
-	data, _ := json.MarshalIndent(p.saved, "", "  ") // cannot fail for strings
-	return atomicfile.Replace(p.file, append(data, '\n'), 0o600)
-}
-
-// withdraw takes the passwords that the ring never got out of the file.
+// withdraw takes the unsent passwords out of the file.
 func (p *passwords) withdraw(s *cli.Session) {
 	if len(p.unsent) == 0 {
 		return
 	}
 
-	isUnsent := func(l api.RingLogin) bool { return slices.Contains(p.unsent, l.Role) }
-	p.saved.Applications = slices.DeleteFunc(p.saved.Applications, isUnsent)
-	if p.saved.Superuser != nil && isUnsent(*p.saved.Superuser) {
-		p.saved.Superuser = nil
+	unused := p.unsent
+	var removed []api.RingLogin
+	err := p.update(s.Cmd.Context(), func() bool {
+		removed = slices.DeleteFunc(slices.Clone(p.unsent), func(l api.RingLogin) bool { return !p.holds(l) })
+		p.keepAll()
+
+		isRemoved := func(l api.RingLogin) bool { return slices.Contains(removed, l) }
+		p.saved.Applications = slices.DeleteFunc(p.saved.Applications, isRemoved)
+		if p.saved.Superuser != nil && isRemoved(*p.saved.Superuser) {
+			p.saved.Superuser = nil
+		}
+		return len(removed) > 0
+	})
+
+	switch {
+	case err != nil:
+		s.Say("warning: failed to remove the unused passwords of %s: %v", rolesOf(unused), err)
+	case len(removed) > 0:
+		s.Say("removed the unused passwords of %s from %s", rolesOf(removed), p.file)
+	default:
+		s.Say("left %s as it is, because another command or an edit may depend on it", p.file)
+	}
+}
+
+// holds reports whether the file had this role with this password at the last read.
+func (p *passwords) holds(l api.RingLogin) bool {
+	return slices.Contains(p.saved.Applications, l) || p.saved.Superuser != nil && *p.saved.Superuser == l
+}
+
+func rolesOf(logins []api.RingLogin) string {
+	var roles []string
+	for _, l := range logins {
+		roles = append(roles, l.Role)
+	}
+	return strings.Join(roles, ", ")
+}
+
+// reread comes before each request, because any of them may retire the role cassandra. It fails if a password is left
+// only in memory. written are the roles that the ring has got.
+func (p *passwords) reread(ctx context.Context, written []string) error {
+	if p.current.Role != tlschange.DefaultRole && !isStream(p.currentFile) {
+		if err := p.readCurrent(); err != nil {
+			return err
+		}
 	}
 
-	if err := p.save(); err != nil {
-		s.Say("warning: the passwords of %s in %s do not work, and cannot be removed: %v", strings.Join(p.unsent, ", "), p.file, err)
-		return
+	before := p.saved
+	if err := p.update(ctx, func() bool { return false }); err != nil {
+		return err
 	}
-	s.Say("removed the unused passwords of %s from %s", strings.Join(p.unsent, ", "), p.file)
+
+	var lost []api.RingLogin
+	if before.Superuser != nil && !p.holds(*before.Superuser) {
+		lost = append(lost, *before.Superuser)
+	}
+	for _, app := range before.Applications {
+		handedOver := slices.Contains(written, app.Role) && !p.hasApp(app.Role)
+		if !p.holds(app) && !handedOver {
+			lost = append(lost, app)
+		}
+	}
+	if len(lost) > 0 {
+		return p.errLost(rolesOf(lost))
+	}
+	return nil
+}
+
+func (p *passwords) errLost(roles string) error {
+	return fault.New(fault.Refused, "passwords-changed", "%s has lost or changed the password of %s, so this command stops", p.file, roles).
+		Do("put the file back or name it with --passwords, and repeat the command; without the file, it offers a new superuser password")
 }
 
 // request prefers --password-file to the saved password of the same role, which may have been changed since.

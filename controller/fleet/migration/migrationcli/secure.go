@@ -66,6 +66,8 @@ func Secure(a *cli.App) *cobra.Command {
 		if err := cmp.Or(x.out.load(s), x.load(resource.Last(x.cluster))); err != nil {
 			return err
 		}
+
+		defer x.dropClaim(s.Cmd.Context())
 		return x.run()
 	})
 }
@@ -261,9 +263,14 @@ func (x *securing) readPlan() (p api.MigrationPlan, raw json.RawMessage, err err
 func (x *securing) sendLogins() error {
 	said := ""
 	for try := 1; ; try++ {
+		if err := x.reread(x.Cmd.Context(), x.m.Secure.Roles); err != nil {
+			return err
+		}
+
 		m, raw, err := cli.Send(x.Session, op.SetMigrationLogins(x.m.Name, x.request()))
 		if err == nil {
-			x.m, x.raw, x.unsent = m, raw, nil
+			x.m, x.raw = m, raw
+			x.dropClaim(x.Cmd.Context())
 		}
 		if fault.HasReason(err, "migration-state") { // it has changed since the last read
 			x.metOtherState = true
