@@ -24,11 +24,12 @@ const (
 	Third  Release = "18a3b2831fa4f9a0f3f9290b44d3a5e134c2d9fe"
 	Fourth Release = "4038dbab054626ee09be9b105fdb7f2f98615279"
 	Fifth  Release = "0548a253ab9459103ccf44b6a30b4f3258fa3075"
-	Latest         = Fifth
+	Sixth  Release = "4859acb8e8a6e93da28e6129aed996495f3dd111" // 1.0.0
+	Latest         = Sixth
 )
 
 // All lists the releases, oldest first.
-var All = []Release{First, Second, Third, Fourth, Fifth}
+var All = []Release{First, Second, Third, Fourth, Fifth, Sixth}
 
 // Whole returns the newest release up to r whose fixture is a whole system. Later fixtures hold only what their release added.
 func (r Release) Whole() Release {

@@ -20,6 +20,9 @@ var securedScript string
 //go:embed protected.sh
 var protectedScript string
 
+//go:embed halfdone.sh
+var halfDoneScript string
+
 // An addition is the fixture of a release that holds only the kinds of data that are new in it.
 type addition struct {
 	script string
@@ -27,10 +30,12 @@ type addition struct {
 	history []string
 	// env gives Cassandra a cassandra-env.sh.
 	env bool
+	// nodes is the size of the ring.
+	nodes int
 }
 
 var additions = map[released.Release]addition{
-	released.Fourth: {script: securedScript, history: []string{
+	released.Fourth: {script: securedScript, nodes: 1, history: []string{
 		"/v1/system/users",
 		"/v1/tenants/acme/approvalRules",
 		"/v1/tenants/default/applications",
@@ -40,10 +45,15 @@ var additions = map[released.Release]addition{
 		"/v1/tenants/default/clusters/shop/migrations",
 		"/v1/tenants/default/clusters/shop/podRules",
 	}},
-	released.Fifth: {script: protectedScript, env: true, history: []string{
+	released.Fifth: {script: protectedScript, nodes: 1, env: true, history: []string{
 		"/v1/tenants/default/applications",
 		"/v1/tenants/default/certificates?pageSize=500",
 		"/v1/tenants/default/clusters/shop/migrations",
+	}},
+	released.Sixth: {script: halfDoneScript, nodes: 2, env: true, history: []string{
+		"/v1/tenants/default/authorities/corp/orders",
+		"/v1/tenants/default/authorities/corp/signer",
+		"/v1/tenants/default/certificates?pageSize=500",
 	}},
 }
 
@@ -77,10 +87,10 @@ func makeSecured(ctx context.Context, release released.Release, dir string) erro
 	}
 
 	// Of Cassandra's files, the configuration and the stores stay.
-	return m.remove("*/*.log", "ring/n1/data", "ring/n1/logs", "ring/n1/bin", "ring/n1/tool", "ring/n1/*.*", "agent-n1/reload")
+	return m.remove("*/*.log", "*.out", "ring/*/data", "ring/*/logs", "ring/*/bin", "ring/*/tool", "ring/*/*.*", "agent-*/reload")
 }
 
-// secure starts the controller and one stock Cassandra, and runs the script on them.
+// secure starts the controller and a stock ring, and runs the script on them.
 func (m *maker) secure(a addition) error {
 	if err := m.Found(m.ctx); err != nil {
 		return err
@@ -92,7 +102,7 @@ func (m *maker) secure(a addition) error {
 	}
 
 	cluster, err := plainring.Join(m.ctx, m.Plane, m.Hosts,
-		plainring.Options{Dir: m.Dir, Bin: m.Bin, Cache: "build/cassandra", Nodes: 1, Env: a.env,
+		plainring.Options{Dir: m.Dir, Bin: m.Bin, Cache: "build/cassandra", Nodes: a.nodes, Env: a.env,
 			Say: func(s string) { fmt.Println(s) }})
 	if err != nil {
 		return fmt.Errorf("start Cassandra and its agent: %w", err)
