@@ -91,20 +91,20 @@ func (m *mixed) works() {
 }
 
 // waits reports whether a controller of today knows changes of the schema that are not in force.
-func (m *mixed) waits(c *controllers.Controller) bool {
-	m.t.Helper()
+func (e *deployment) waits(c *controllers.Controller) bool {
+	e.t.Helper()
 	var u struct{ Opens []string }
-	m.must(m.API.On(m.t.Context(), c.Address(9640), http.MethodGet, "/v1/system/upgrade", nil, &u))
+	e.must(e.API.On(e.t.Context(), c.Address(9640), http.MethodGet, "/v1/system/upgrade", nil, &u))
 	return len(u.Opens) > 0
 }
 
 // changed finalizes the upgrade and waits until the schema is the new one.
-func (m *mixed) changed(c *controllers.Controller) {
-	m.t.Helper()
-	m.must(m.API.On(m.t.Context(), c.Address(9640), http.MethodPost, "/v1/system:finalizeUpgrade",
+func (e *deployment) changed(c *controllers.Controller) {
+	e.t.Helper()
+	e.must(e.API.On(e.t.Context(), c.Address(9640), http.MethodPost, "/v1/system:finalizeUpgrade",
 		map[string]string{"reason": "test"}, nil))
-	m.must(controllers.Eventually(m.t.Context(), patience, func() error {
-		if m.waits(c) {
+	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
+		if e.waits(c) {
 			return errors.New("the schema is still that of the release")
 		}
 		return nil

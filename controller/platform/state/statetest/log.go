@@ -70,6 +70,15 @@ type Measured struct{ testing.TB }
 
 func open(t testing.TB, dir string, start time.Time, modules ...state.Module) *Log {
 	t.Helper()
+	return Folder{Dir: dir, ClusterID: "testcluster00000", NodeID: "controller-1"}.Open(t, start, modules...)
+}
+
+// Folder is where a state is stored, with the IDs of the controller that owns it.
+type Folder struct{ Dir, ClusterID, NodeID string }
+
+// Open opens the state with the schema that is in force there, and starts the clock at start.
+func (f Folder) Open(t testing.TB, start time.Time, modules ...state.Module) *Log {
+	t.Helper()
 	clock := clockwork.NewFakeClockAt(start)
 	measured := false
 	switch t.(type) {
@@ -77,7 +86,7 @@ func open(t testing.TB, dir string, start time.Time, modules ...state.Module) *L
 		measured = true
 	}
 	store, err := state.Open(context.Background(), state.Options{
-		Dir: dir, ClusterID: "testcluster00000", NodeID: "controller-1", Modules: modules, Clock: clock, VerifyDerived: !measured,
+		Dir: f.Dir, ClusterID: f.ClusterID, NodeID: f.NodeID, Modules: modules, Clock: clock, VerifyDerived: !measured,
 		Checked: true, Logger: slog.New(slog.NewTextHandler(writer{t}, nil)),
 		Fatal: func(err error) { panic(fmt.Sprintf("the state machine would end the process: %v", err)) },
 	})

@@ -1,0 +1,130 @@
+//go:build linux
+
+package released_test
+
+import (
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/test/e2e/released"
+)
+
+func TestTodayGoesOnWithSignersAndAHalfDoneRun(t *testing.T) {
+	t.Parallel()
+	e := unpack(t, released.Sixth, today(t))
+
+	e.start()
+	e.remembers()
+	e.keepsHalfDoneRun()
+	e.readsAgentFolder()
+
+	e.changed(e.Controllers[0])
+	e.keepsHalfDoneRun()
+}
+
+func TestABackupWithSignersAndAHalfDoneRunIsRestored(t *testing.T) {
+	t.Parallel()
+	e := unpack(t, released.Sixth, today(t))
+
+	e.restore()
+	e.keepsHalfDoneRun()
+}
+
+// keepsHalfDoneRun checks what never expires.
+func (e *deployment) keepsHalfDoneRun() {
+	e.t.Helper()
+	e.prints("migration status -c shop -o json", `"state": "paused"`, `"rolesWritten": true`, `"local-logins"`)
+	e.prints("protection list shop -o json", `"port": 5005`, "behind a firewall")
+	e.prints("ca orders corp -o json", "nodes/n1", "nodes/n2")
+}
+
+// beforeAndAfterFinalizing runs a test on the half-done run. While today adds no schema number, both cases are the same.
+func beforeAndAfterFinalizing(t *testing.T, test func(*testing.T, *storedRing)) {
+	t.Parallel()
+
+	t.Run("before finalizing", func(t *testing.T) { test(t, openStoredRing(t, released.Sixth)) })
+	t.Run("after finalizing", func(t *testing.T) {
+		r := openStoredRing(t, released.Sixth)
+		r.log.Upgrade(t)
+		test(t, r)
+	})
+}
+
+func TestTheHalfDoneRunContinuesToItsEnd(t *testing.T) {
+	beforeAndAfterFinalizing(t, func(t *testing.T, r *storedRing) {
+		r.control("resume")
+		r.runUntil(migration.Done)
+
+		r.wantSecured()
+		if r.restarts != 3 {
+			t.Errorf("got %d restarts, want 3: one in the second pass, and two in the third", r.restarts)
+		}
+	})
+}
+
+func TestTheHalfDoneRunIsRolledBack(t *testing.T) {
+	beforeAndAfterFinalizing(t, func(t *testing.T, r *storedRing) {
+		r.control("back")
+		r.runUntil(migration.RolledBack)
+
+		r.wantPlaintext()
+		if r.retired {
+			t.Error("got a retired role cassandra, want it untouched")
+		}
+	})
+}
+
+func TestTheHalfDoneRunIsFinishedAndThenUndone(t *testing.T) {
+	beforeAndAfterFinalizing(t, func(_ *testing.T, r *storedRing) {
+		r.control("resume")
+		r.runUntil(migration.Done)
+
+		r.control("back")
+		r.runUntil(migration.RolledBack)
+		r.wantPlaintext()
+	})
+}
+
+func (r *storedRing) wantSecured() {
+	r.t.Helper()
+	if !r.retired {
+		r.t.Error("got no request to retire the role cassandra, want one")
+	}
+
+	r.wantOfEachNode(func(s tlschange.Settings) map[string]bool {
+		return map[string]bool{
+			"TLS on all links":      s.Internode.Mode == "all" && !s.Internode.Optional,
+			"certificates of peers": s.Internode.ClientAuth == "true",
+			"TLS from all clients":  s.Client.Enabled && !s.Client.Optional,
+			"logins":                s.HasLogins(),
+			"permissions":           s.Access.Authorizer != tlschange.NoPermissions,
+		}
+	})
+}
+
+func (r *storedRing) wantPlaintext() {
+	r.t.Helper()
+	r.wantOfEachNode(func(s tlschange.Settings) map[string]bool {
+		return map[string]bool{
+			"plaintext links":   s.Internode.Mode == "none",
+			"plaintext clients": !s.Client.Enabled,
+			"no logins":         !s.HasLogins(),
+			"no permissions":    s.Access.Authorizer == tlschange.NoPermissions,
+		}
+	})
+}
+
+func (r *storedRing) wantOfEachNode(facts func(tlschange.Settings) map[string]bool) {
+	r.t.Helper()
+	for _, n := range r.nodes {
+		if n.file != n.running {
+			r.t.Errorf("%s: got the file %+v, want what runs: %+v", n.name, n.file, n.running)
+		}
+		for want, holds := range facts(n.running) {
+			if !holds {
+				r.t.Errorf("%s: got %+v, want %s", n.name, n.running, want)
+			}
+		}
+	}
+}
