@@ -205,3 +205,34 @@ func TestCommandsAtTheSameTimeAddTheirPasswordsToOneFile(t *testing.T) {
 	}
 	f.wantFiles(1)
 }
+
+func TestThePasswordOfAnExistingSuperuserIsReadAgainToo(t *testing.T) {
+	t.Parallel()
+	f := newPasswordFolder(t)
+	file := f.user.file("admin.txt", "the password of admin")
+	f.onNext("setLogins", func(out http.ResponseWriter, r *http.Request) {
+		if err := os.Remove(file); err != nil {
+			t.Errorf("remove the file: %v", err)
+		}
+		f.acceptWithoutARing(out, r)
+	})
+
+	f.says(2, f.secure(t.Context(), "--superuser admin --password-file "+file), `cannot read the password of "admin"`)
+}
+
+func TestPasswordsFromAPipeAreReadOnce(t *testing.T) {
+	t.Parallel()
+	const want = "a password from a password manager"
+	f := newPasswordFolder(t)
+
+	pipe, manager, err := os.Pipe()
+	f.must(err)
+	defer pipe.Close()
+	f.must(json.NewEncoder(manager).Encode(api.RingLogins{Superuser: &api.RingLogin{Role: "admin", Password: want}}))
+	f.must(manager.Close())
+
+	got := f.secureUntilSent(fmt.Sprint("--passwords /dev/fd/", pipe.Fd())).Superuser
+	if got == nil || got.Password != want {
+		t.Errorf("got the superuser %v, want the password %q", got, want)
+	}
+}
