@@ -14673,6 +14673,9 @@ components:
           type: string
         message:
           type: string
+        needsPerson:
+          description: a migration's wait that never ends by itself
+          type: boolean
         node:
           type: string
         obstacle:

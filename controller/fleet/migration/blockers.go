@@ -17,11 +17,6 @@ import (
 // safeLoginsRelease is the first release in which a role cannot map its certificate to a superuser (CVE-2026-27314).
 var safeLoginsRelease = release.Release{Major: 5, Patch: 7}
 
-func (r *run) liveBlocker() Reason {
-	return Reason{Code: "migration-runs", Remedy: "see `csm migration status`",
-		Message: fmt.Sprintf("this is the plan of %s, which is %s", resource.Last(r.name), r.State)}
-}
-
 func nodeBlocker(node, code, message, remedy string) Reason {
 	return Reason{Code: code, Node: node, Message: resource.Last(node) + ": " + message, Remedy: remedy}
 }
@@ -143,7 +138,6 @@ func (d *draft) laterBlockers() (out []Reason) {
 
 // sharedStore refuses a run that gives both ports one keystore, if another CA must sign for the CQL port.
 func (d *draft) sharedStore() []Reason {
-	isPlaintext := func(n move.Standing) bool { return isPlaintext(fileSettings(&n)) }
 	if d.signer == "" || slices.Contains(d.Spec.Doors, tlschange.NodesOnly) || !slices.ContainsFunc(d.nodes, isPlaintext) {
 		return nil
 	}
@@ -152,7 +146,8 @@ func (d *draft) sharedStore() []Reason {
 		Message: "without the stage nodes-only both ports share a keystore, so clients would get certificates of CSM, not of " + resource.Last(d.signer)}}
 }
 
-func isPlaintext(s *settings) bool {
+func isPlaintext(n move.Standing) bool {
+	s := fileSettings(&n)
 	return s != nil && !s.Internode.AcceptsTLS() && !s.Client.AcceptsTLS()
 }
 

@@ -32,8 +32,6 @@ type RoleReader func(ctx context.Context, cluster string) (RingRoles, error)
 
 func isOptionalStage(name string) bool { return slices.Contains(stageNames((*stage).isOptional), name) }
 
-func (m Migrations) hasOptionalStages() bool { return m.Store.InForce(authority.SchemaPeers) }
-
 func checkSkipped(names []string) error {
 	known := stageNames(func(x *stage) bool { return !x.isOptional() })
 	for _, name := range names {
@@ -52,7 +50,7 @@ func (m Migrations) checkAdded(s Spec) error {
 		}
 	}
 
-	if len(s.Add) > 0 && (s.Goal != Secure || !m.hasOptionalStages()) {
+	if len(s.Add) > 0 && (s.Goal != Secure || !m.Store.InForce(authority.SchemaPeers)) {
 		return state.NotUpgraded("the controllers cannot add %s yet", s.Add[0])
 	}
 	return nil

@@ -13,9 +13,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -63,7 +65,7 @@ func (m Migrations) readDraft(ctx context.Context, s Spec) (*draft, error) {
 	if s.Goal == Secure && d.keepsProtections {
 		s.Seen = d.seeRoles(ctx, m.ReadRoles)
 	}
-	if d.resolve(s); s.Goal != Secure || d.isLive() || !m.hasOptionalStages() {
+	if d.resolve(s); s.Goal != Secure || d.isLive() || !m.Store.InForce(authority.SchemaPeers) {
 		return d, nil
 	}
 
@@ -151,7 +153,8 @@ func (d *draft) resolve(s Spec) {
 	if at := slices.IndexFunc(d.history, (*run).isLive); at >= 0 {
 		d.run = d.history[at]
 		d.followMembership(d.facts)
-		d.blockers = []Reason{d.liveBlocker()}
+		d.blockers = []Reason{{Code: "migration-runs", Remedy: "see `csm migration status`",
+			Message: fmt.Sprintf("this is the plan of %s, which is %s", resource.Last(d.name), d.State)}}
 		return
 	}
 

@@ -181,10 +181,8 @@ func (f facts) allAnswered(look uint64) bool {
 	return !slices.ContainsFunc(f.nodes, func(n move.Standing) bool { return n.Connected && n.Migration.GetLinks().GetLook() < look })
 }
 
-func fileSettings(n *move.Standing) *tlschange.Settings {
-	return tlschange.FromProto(n.Migration.GetFile())
-}
+func fileSettings(n *move.Standing) *settings { return tlschange.FromProto(n.Migration.GetFile()) }
 
-func runningSettings(n *move.Standing) *tlschange.Settings {
+func runningSettings(n *move.Standing) *settings {
 	return tlschange.FromProto(n.Migration.GetRunning())
 }

@@ -93,11 +93,12 @@ func TestAHazardThatComesAfterThePassHasBegunHoldsTheRestartOrPatch(t *testing.T
 					closes := r.Clock.Now().Truncate(time.Hour).Add(time.Hour)
 					r.w.Log.Clock.Advance(closes.Sub(r.Clock.Now()) - time.Second) // the window closes as the pass begins
 					r.start()
-					r.stuckAt("outside of its windows", "")
+					r.turn()
 					if got := r.status().Passes[0].State; got != "running" || r.asksForPatch() {
 						t.Fatalf("the pass: got %s and the waits %+v, want it running without a patch", got, r.status().Awaits)
 					}
 
+					r.stuckAt("outside of its windows", "")
 					h.happen(r, r.nodes[0])
 					r.w.Log.Clock.Advance(23 * time.Hour)
 					if r.stuckAt(h.want, ""); r.asksForPatch() {
@@ -186,6 +187,18 @@ func TestAPermissionToRestartEndsWithAPauseButNotWithItsAgent(t *testing.T) {
 
 	if got, err := r.Waits(t.Context()); err != nil || len(got) != 1 {
 		t.Errorf("conditions: got %v and %v, want one that calls a person", got, err)
+	}
+}
+
+func TestAPausedRunPreparesNoFurtherNode(t *testing.T) {
+	r := newRing(t, 2, plaintext)
+	r.start()
+	r.untilRestarts(1)
+
+	r.must(r.set(migration.Pause, nil, nil))
+	r.stuckAt("paused", "n1")
+	if got := r.nodes[1].file; got != plaintext {
+		t.Errorf("the file of n2: got %+v, want it unchanged", got)
 	}
 }
 

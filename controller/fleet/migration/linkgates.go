@@ -105,9 +105,10 @@ func linkSettings(n *move.Standing) *tlschange.Internode {
 	return &s.Internode
 }
 
+func refusesPlaintext(s tlschange.Internode) bool { return s.Mode == "all" && !s.Optional }
+
 // whyNoLink says what keeps a node from linking with a peer, and which option of the peer corrects it.
 func whyNoLink(own, peer tlschange.Internode) (why, option string) {
-	refusesPlaintext := func(s tlschange.Internode) bool { return s.Mode == "all" && !s.Optional }
 	switch {
 	case own.Mode != "all" && refusesPlaintext(peer):
 		return "refuses plaintext", "optional: true"

@@ -50,14 +50,16 @@ func (r *run) followSize(f facts) {
 func (r *run) placeStages(f facts) {
 	for i := range stages {
 		x := &stages[i]
-		for _, m := range r.members {
-			if x.concerns == nil || !r.has(x) || *x.from(m) != 0 {
-				continue
-			}
+		if x.concerns == nil || !r.has(x) {
+			continue
+		}
 
-			from := x.concerns(r, f, m)
-			if *x.from(m) = from; from != 0 && from <= r.Level {
-				m.Done, m.Step = false, 0
+		for _, m := range r.members {
+			if from := x.concerns(r, f, m); from != 0 && *x.from(m) == 0 {
+				*x.from(m) = from
+				if from <= r.Level { // it must restart once more
+					m.Done, m.Step = false, 0
+				}
 			}
 		}
 	}

@@ -166,8 +166,6 @@ func (d *draft) describeGates(pass int) (out []string) {
 }
 
 func (r *run) passTitle(pass int) string {
-	titles := []string{"restore the required protections", "accept TLS", "encrypt links", "refuse plaintext", "log in by certificate"}
-
 	switch {
 	case r.Spec.Goal == Restart:
 		return "restart"
@@ -178,7 +176,7 @@ func (r *run) passTitle(pass int) string {
 	case r.movesToPeerCA(pass):
 		return "use the nodes' own CA"
 	}
-	return titles[pass]
+	return []string{"restore the required protections", "accept TLS", "encrypt links", "refuse plaintext", "log in by certificate"}[pass]
 }
 
 // enforcedStages returns the stages that the last pass is named after. The optional ones count only if there is no other.

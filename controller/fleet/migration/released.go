@@ -102,3 +102,10 @@ func (r *run) judgeOnlyNewest(runs []*run, hasSuccessor bool) (superseded bool, 
 	}
 	return hasSuccessor, nil
 }
+
+// noteGrowth does for a rollback what followSize does from schemaEachRestart on.
+func (r *run) noteGrowth() {
+	if r.Secure != nil && len(r.members) > 1 {
+		r.Secure.Alone = false
+	}
+}

@@ -60,7 +60,10 @@ type ring struct {
 }
 
 func newRing(t *testing.T, size int, origin tlschange.Settings) *ring {
-	w := resttest.New(t, nil)
+	return ringOf(t, resttest.New(t, nil), size, origin)
+}
+
+func ringOf(t *testing.T, w *resttest.World, size int, origin tlschange.Settings) *ring {
 	r := &ring{t: t, w: w, Migrations: migration.Migrations{Store: w.Log.Store, Log: w.Log, Clock: w.Log.Clock},
 		spec: migration.Spec{Cluster: w.Cluster("prod"), Goal: migration.MutualTLS}}
 	for range size {

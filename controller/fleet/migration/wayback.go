@@ -81,13 +81,6 @@ func errUndoOther(why string, undoable []*run) error {
 		Do("%s, run `csm migration rollback %s -c %s --reason ...`", purpose, ids[0], resource.Last(undoable[0].Spec.Cluster))
 }
 
-// noteGrowth gives a rollback the passes that a single node left out, if others have joined it. They would cut each other off.
-func (r *run) noteGrowth() {
-	if r.Secure != nil && len(r.members) > 1 {
-		r.Secure.Alone = false
-	}
-}
-
 // skipUndonePasses lowers the level of an ended run to where its nodes are. A later run may have begun on a ring that had lost
 // settings, and its rollback has then undone passes of this run too.
 func (r *run) skipUndonePasses(f facts) {

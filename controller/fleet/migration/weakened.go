@@ -13,7 +13,7 @@ import (
 // markWeakened gives each weakened member the required protections as its origin, and a step that takes it there.
 // A ring in which no node requires TLS any more must go through the ordinary passes, or it would split.
 func (r *run) markWeakened(f facts) {
-	if slices.Contains(f.required, tlschange.InternodeTLS) && f.ringLacks(requiresTLS) {
+	if f.requires(tlschange.InternodeTLS) && f.ringLacks(refusesPlaintext) {
 		return
 	}
 
@@ -39,27 +39,21 @@ func (r *run) markWeakened(f facts) {
 	}
 }
 
-// ringLacks reports whether no node of a ring with links has a property.
-func (f facts) ringLacks(property func(move.Standing) bool) bool {
-	return len(f.nodes) > 1 && !slices.ContainsFunc(f.nodes, property)
+// ringLacks reports whether no node of a ring with links is known to have a property.
+func (f facts) ringLacks(property func(tlschange.Internode) bool) bool {
+	return len(f.nodes) > 1 && !f.someNodeHas(property)
+}
+
+func (f facts) someNodeHas(property func(tlschange.Internode) bool) bool {
+	return slices.ContainsFunc(f.nodes, func(n move.Standing) bool { return linkSettings(&n) != nil && property(*linkSettings(&n)) })
 }
 
 // needsPasses reports whether the whole ring has lost a protection of its links, so that markWeakened does not restore it.
 func (f facts) needsPasses() bool {
-	lostTLS := slices.Contains(f.required, tlschange.InternodeTLS) && f.ringLacks(requiresTLS)
-	lostPeerCA := slices.Contains(f.required, tlschange.NodesOnly) && f.ringLacks(trustsOnlyPeers)
-	return lostTLS || lostPeerCA
+	return f.requires(tlschange.InternodeTLS) && f.ringLacks(refusesPlaintext) || f.requires(tlschange.NodesOnly) && f.ringLacks(trustsOnlyPeers)
 }
 
-func requiresTLS(n move.Standing) bool {
-	s := linkSettings(&n)
-	return s != nil && s.Mode == "all" && !s.Optional
-}
-
-func trustsOnlyPeers(n move.Standing) bool {
-	s := linkSettings(&n)
-	return s != nil && s.Peers == tlschange.OnlyPeerCA
-}
+func trustsOnlyPeers(s tlschange.Internode) bool { return s.Peers == tlschange.OnlyPeerCA }
 
 // firstPass is 0 if the run restores weakened nodes.
 func (r *run) firstPass() int {
@@ -85,7 +79,7 @@ func planRestoring(p PlannedNode, m *member, n *move.Standing) PlannedNode {
 func (r *run) isCutOff(f facts, m *member) bool {
 	own := linkSettings(f.node(m.node))
 	return m.Weakened && !m.Done && r.Level == 0 && !r.Back && own != nil &&
-		(own.Mode != "all" || !own.Peers.LinksWith(m.Origin.Internode.Peers)) && slices.ContainsFunc(f.nodes, requiresTLS)
+		(own.Mode != "all" || !own.Peers.LinksWith(m.Origin.Internode.Peers)) && f.someNodeHas(refusesPlaintext)
 }
 
 // weakeningReasons holds a restart that would turn off a required protection, or one that the confirmed plan kept.

@@ -1,8 +1,6 @@
 package migration
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -113,7 +111,7 @@ func (r *run) askWitnesses(f facts, next []*member) {
 	r.WitnessLook, r.WitnessAsked = f.index, f.now.UnixMilli()
 
 	subjects := map[string]bool{}
-	asked := objectors(f.health, r.Look)
+	asked := f.health.Objectors(r.Look, maxObjectors)
 	for i, m := range r.members {
 		if m.Recent || slices.Contains(next, m) {
 			subjects[m.node] = true
@@ -148,22 +146,4 @@ func (r *run) withNeighbours(f facts, at int) []string {
 		}
 	}
 	return nodes
-}
-
-// objectors returns the nodes whose answers since a request hold restarts back, the oldest answers first.
-func objectors(h ring.RingHealth, since uint64) []string {
-	looks := map[string]uint64{}
-	for _, m := range h.Members {
-		if len(m.Works) > 0 {
-			looks[m.Node] = m.Look
-		}
-		for _, w := range m.Witnesses {
-			if w.Look >= since && w.Objects() && !m.Outside {
-				looks[w.Node] = w.Look
-			}
-		}
-	}
-
-	nodes := slices.SortedFunc(maps.Keys(looks), func(a, b string) int { return cmp.Or(cmp.Compare(looks[a], looks[b]), cmp.Compare(a, b)) })
-	return nodes[:min(len(nodes), maxObjectors)]
 }

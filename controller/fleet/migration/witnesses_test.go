@@ -77,3 +77,31 @@ func TestARepairThatAnUnaskedNodeReportsHoldsTheNextRestart(t *testing.T) {
 	busy.works = nil // its agent says so when it is asked again
 	r.untilRestarts(1)
 }
+
+func TestARestartNeedsAnAnswerOfEachWitness(t *testing.T) {
+	t.Parallel()
+	r := restartingRing(t, func(r *ring) { r.nodes[8].cannotWatch = true })
+
+	r.nodes[8].isSilent = true
+	r.stuckAt("waiting for the agents", r.restarts[0])
+}
+
+func TestTheFirstRestartOfAPassNeedsAnAnswerOfEachNode(t *testing.T) {
+	t.Parallel()
+	r := newRing(t, 14, plaintext)
+	r.spec.Goal, r.nodes[8].isSilent = migration.Restart, true
+
+	r.start()
+	r.stuckAt("waiting for the agents", "")
+}
+
+func TestAnObjectionStandsUntilItsNodeIsAskedAgain(t *testing.T) {
+	t.Parallel()
+	r := restartingRing(t, func(*ring) {})
+	r.until("waiting for the agents")
+
+	busy := r.nodes[8] // it reports after the witnesses were chosen
+	busy.works = []*agentv1.Work{{Kind: "repair"}}
+	busy.Instance.Health.Works = busy.works
+	r.stuckAt("repair", r.restarts[0])
+}

@@ -3,6 +3,7 @@ package ring
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -240,4 +241,22 @@ func firstOf(all []string, n int) []string {
 		return append(slices.Clone(all[:n]), fmt.Sprintf("%d more", len(all)-n))
 	}
 	return all
+}
+
+// Objectors returns up to limit nodes whose answers since a request hold restarts back, the oldest answers first.
+func (h RingHealth) Objectors(since uint64, limit int) []string {
+	looks := map[string]uint64{}
+	for _, m := range h.Members {
+		if len(m.Works) > 0 {
+			looks[m.Node] = m.Look
+		}
+		for _, w := range m.Witnesses {
+			if w.Look >= since && w.Objects() && !m.Outside {
+				looks[w.Node] = w.Look
+			}
+		}
+	}
+
+	nodes := slices.SortedFunc(maps.Keys(looks), func(a, b string) int { return cmp.Or(cmp.Compare(looks[a], looks[b]), cmp.Compare(a, b)) })
+	return nodes[:min(len(nodes), limit)]
 }

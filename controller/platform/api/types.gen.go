@@ -3121,14 +3121,15 @@ type Readiness struct {
 }
 
 type Reason struct {
-	Code     string    `json:"code"`
-	Except   string    `json:"except,omitzero"` // the exception that ends this wait; unseen stands for an unknown number of clients
-	Message  string    `json:"message"`
-	Node     string    `json:"node,omitzero"`
-	Obstacle string    `json:"obstacle,omitzero"` // set when only an operator can end it: the code of the node's obstacle
-	Remedy   string    `json:"remedy,omitzero"`
-	Since    time.Time `json:"since,omitzero"`
-	Until    time.Time `json:"until,omitzero"`
+	Code        string    `json:"code"`
+	Except      string    `json:"except,omitzero"` // the exception that ends this wait; unseen stands for an unknown number of clients
+	Message     string    `json:"message"`
+	NeedsPerson bool      `json:"needsPerson,omitzero"` // a migration's wait that never ends by itself
+	Node        string    `json:"node,omitzero"`
+	Obstacle    string    `json:"obstacle,omitzero"` // set when only an operator can end it: the code of the node's obstacle
+	Remedy      string    `json:"remedy,omitzero"`
+	Since       time.Time `json:"since,omitzero"`
+	Until       time.Time `json:"until,omitzero"`
 }
 
 type ReasonBody struct {

@@ -15,7 +15,6 @@ const (
 	migrationMembers  = "controller/fleet/migration/members.go"
 	migrationPlan     = "controller/fleet/migration/plan.go"
 	migrationRestarts = "controller/fleet/migration/restarts.go"
-	migrationRestore  = "controller/fleet/migration/restore.go"
 	migrationRing     = "controller/fleet/migration/ringgates.go"
 	migrationRoles    = "controller/fleet/migration/roles.go"
 	migrationRun      = "controller/fleet/migration/run.go"
@@ -147,7 +146,6 @@ var migrationMutants = []mutant{
 	neverTrue(migrationApply, "d.hash(passes) != hex.EncodeToString(c.PlanHash)"),
 	neverTrue(migrationApply, "superseded && r.Ended != 0"),
 	neverTrue(migrationApply, "f.judgesEachRestart && len(f.nodes) == 0"),
-	neverFalse(migrationApply, "m.Until == 0"),
 	{migrationApply, "r.noteGrowth()", ""},
 	neverTrue(migrationMain, "len(later) > 0"),
 	neverFalse(migrationPlan, "!d.judgesEachRestart"),
@@ -160,10 +158,11 @@ var migrationMutants = []mutant{
 	neverTrue(migrationBlockers, "known && version.Before(release.Release{Major: 4, Minor: 1})"),
 	neverTrue(migrationBlockers, "other >= 0"),
 	neverTrue(migrationChoice, "slices.ContainsFunc(d.members, usesPeerCA)"),
-	{migrationWeakened, "f.ringLacks(requiresTLS) {", "false {"},
+	{migrationWeakened, "f.ringLacks(refusesPlaintext) {", "false {"},
 	{migrationWeakened, "if f.ringLacks(trustsOnlyPeers) {", "if false {"},
 	{migrationWayBack, "case undoable[0].name == r.name:", "case true:"},
-	{migrationRestore, "r.setState(Aborted, note, a.Now)", "_ = note"},
+	{migrationBlockers, "range d.unseen {", "range d.unseen[:0] {"},
+	{migrationApply, "r.setState(Aborted, note, a.Now)", "_ = note"},
 
 	// Roles.
 	neverTrue(migrationRoles, "actor != r.Creator"),

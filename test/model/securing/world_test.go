@@ -16,7 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -76,16 +75,7 @@ type event struct {
 // startController returns a controller whose state has all of the schema, or only its numbers up to last.
 func startController(t *testing.T, last int) *resttest.World {
 	csm := resttest.Start(statetest.Measured{TB: t}, resttest.Options{Unfinalized: last != 0})
-	pending, err := csm.Log.Store.Pending(t.Context())
-	if err != nil {
-		t.Fatalf("read the schema: %v", err)
-	}
-
-	for _, n := range pending {
-		if n <= last {
-			csm.Log.Must(t, &clusterv1.ChangeSchema{Number: uint32(n)})
-		}
-	}
+	csm.Log.UpgradeTo(t, last)
 	return csm
 }
 

@@ -6,7 +6,9 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -108,11 +110,17 @@ func (f Folder) Open(t testing.TB, start time.Time, modules ...state.Module) *Lo
 // Upgrade brings the whole schema into force, as a leader does whose members all run this program.
 func (l *Log) Upgrade(t testing.TB) {
 	t.Helper()
+	l.UpgradeTo(t, math.MaxInt)
+}
+
+// UpgradeTo is like Upgrade, but ends with the schema number last.
+func (l *Log) UpgradeTo(t testing.TB, last int) {
+	t.Helper()
 	pending, err := l.Store.Pending(context.Background())
 	if err != nil {
 		t.Fatalf("read the schema: %v", err)
 	}
-	for _, n := range pending {
+	for _, n := range slices.DeleteFunc(pending, func(n int) bool { return n > last }) {
 		if _, err := l.Propose(context.Background(),
 			state.Proposal{Command: &clusterv1.ChangeSchema{Number: uint32(n)}, Actor: "system"}); err != nil {
 			t.Fatalf("change %d of the schema: %v", n, err)
