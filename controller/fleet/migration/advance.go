@@ -32,6 +32,9 @@ func (r *run) advance(f facts) []Reason {
 
 	r.Asleep = false
 	r.followMembership(f)
+	if f.judgesEachRestart && r.Back && !r.Turning && r.highestLevel(f, runningSettings) > r.Level+1 {
+		r.turnBack() // Kubernetes has gone on with a patch from before the rollback
+	}
 	r.noteReports(f)
 	r.followSize(f)
 

@@ -150,20 +150,24 @@ func (r *run) applyVerb(f facts, c *clusterv1.SetMigration) error {
 	return nil
 }
 
-// beginRollback abandons the current pass and starts the rollback. A node that may be restarting keeps its step, so that the
-// next restart waits for it.
+// beginRollback abandons the current pass and starts the rollback.
 func (r *run) beginRollback(f facts) {
 	if r.Back { // an aborted rollback continues where it stopped
 		r.retryFailed(f)
 		return
 	}
+	r.turnBack()
+	r.setRunning(f)
+}
+
+// turnBack lets the way back begin where the nodes are. A node that may be restarting keeps its step, so that its end is seen.
+func (r *run) turnBack() {
 	r.Back, r.Turning, r.Handshake, r.Watched, r.Listed, r.Allowed = true, true, false, 0, 0, nil
 	for _, m := range r.members {
 		if m.Until == 0 {
 			m.Step = 0
 		}
 	}
-	r.setRunning(f)
 }
 
 func (r *run) resume(f facts, c *clusterv1.SetMigration) error {

@@ -185,3 +185,18 @@ func TestAPlanWaitsForAPodThatHasJustStarted(t *testing.T) {
 		}
 	}
 }
+
+func TestARollbackFollowsPodsThatWentOnWithAnEarlierPatch(t *testing.T) {
+	r := newRing(t, 2, plaintext.After(tlschange.Accept, false))
+	r.makePods(r.nodes...)
+	r.start()
+	r.patch("pass-2.yaml", plaintext.After(tlschange.Encrypt, false), r.nodes...)
+	r.until("ready for the patch pass-3.yaml")
+
+	r.must(r.set(migration.Back, nil, nil))
+	r.until("ready for the patch undo-2.yaml")
+	for _, n := range r.nodes {
+		n.run(mutual)
+	}
+	r.until("ready for the patch undo-3.yaml")
+}

@@ -129,7 +129,7 @@ func blindNodes(f facts, withTLS bool) (out []Reason) {
 		remedy := "see `cql` in agent.yaml. To go on without this check: `csm migration resume --allow-client all --reason ...`"
 
 		switch {
-		case n == nil:
+		case n == nil, f.judgesEachRestart && !n.Met && !n.Running: // a new node may need its settings before it can start
 			continue
 		case !n.Connected:
 			why, remedy = "its agent is not connected", agentAwayRemedy

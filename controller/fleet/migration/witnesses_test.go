@@ -98,7 +98,7 @@ func TestTheFirstRestartOfAPassNeedsAnAnswerOfEachNode(t *testing.T) {
 func TestAnObjectionStandsUntilItsNodeIsAskedAgain(t *testing.T) {
 	t.Parallel()
 	r := restartingRing(t, func(*ring) {})
-	r.until("waiting for the agents")
+	r.turn()
 
 	busy := r.nodes[8] // it reports after the witnesses were chosen
 	busy.works = []*agentv1.Work{{Kind: "repair"}}

@@ -126,6 +126,7 @@ var migrationMutants = []mutant{
 	neverTrue(migrationAdvance, "r.Turning && f.checksPeers"),
 	neverTrue(migrationAdvance, "len(f.nodes) == 0 || len(r.members) == 0"),
 	neverTrue(migrationAdvance, "r.rolesDue()"),
+	neverTrue(migrationAdvance, "r.highestLevel(f, runningSettings) > r.Level+1"),
 	neverFalse(migrationRun, "r.State == Running && !r.Turning"),
 	neverFalse(migrationRestarts, "len(next) < f.width"),
 	neverFalse(migrationRestarts, "isTried && isHarmless"),

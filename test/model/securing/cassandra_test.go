@@ -122,10 +122,12 @@ func (w *world) stop(h *host) {
 	}
 }
 
-// start starts Cassandra with its file. It stays down if the file names stores that do not exist.
+// start starts Cassandra with its file. It stays down if the file names stores that do not exist, or if a new node reaches no peer.
 func (w *world) start(h *host) {
 	settings := w.parseYAML(h).Settings()
-	if usesTLS(*settings) && !h.agent.hasStore() {
+	reaches := func(peer *host) bool { return canLink(&host{running: settings}, peer) }
+	cannotJoin := h.agent != nil && h.starts == 0 && len(w.members()) > 0 && !slices.ContainsFunc(w.hosts, reaches)
+	if cannotJoin || usesTLS(*settings) && !h.agent.hasStore() {
 		return
 	}
 

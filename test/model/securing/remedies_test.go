@@ -67,7 +67,7 @@ func (w *world) followRemedies(waits []migration.Reason, isCalled func() bool) {
 // isRestarting reports whether the operator sees a node on its way back, or a pod that Kubernetes is about to replace.
 func (w *world) isRestarting() bool {
 	return slices.ContainsFunc(w.hosts, func(h *host) bool {
-		return !h.isLost && (h.startIn > 0 || w.inPods && h.running != nil && w.manifestOf(h) != h.startedWith)
+		return !h.isLost && h.starts > 0 && (h.startIn > 0 || w.inPods && h.running != nil && w.manifestOf(h) != h.startedWith)
 	})
 }
 

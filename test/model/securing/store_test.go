@@ -22,9 +22,10 @@ type store struct {
 	leaf       []byte
 	generation uint64
 	// claim is the open move, which began at claimed.
-	claim   string
-	claimed time.Time
-	moving  uint64
+	claim     string
+	claimed   time.Time
+	moving    uint64
+	isRenewal bool
 }
 
 func (a *agent) hasStore() bool { return a != nil && a.store.leaf != nil }
@@ -58,12 +59,12 @@ func (w *world) tendStore(h *host) {
 		// The agent repeats a refused claim in its next round.
 		s.claim, _, _ = w.csm.Fleet.Claim(w.ctx, a.UID, &agentv1.ClaimMoveRequest{Node: a.Node, Incarnation: a.Incarnation, Store: "node",
 			Generation: wanted, Kind: kind, RequestId: rand.Text(), KeystoreSha256: s.leaf, TruststoreSha256: s.leaf})
-		s.claimed, s.moving = w.now(), wanted
+		s.claimed, s.moving, s.isRenewal = w.now(), wanted, kind == agentv1.MoveKind_MOVE_KIND_RENEW
 	}
 
-	isRenewal := s.leaf != nil && isServed
-	if s.claim != "" && (!isRenewal || w.now().Sub(s.claimed) >= renewalTakes) {
-		w.completeMove(h, isRenewal)
+	mayProve := isServed && w.now().Sub(s.claimed) >= renewalTakes
+	if s.claim != "" && (!s.isRenewal || mayProve) {
+		w.completeMove(h, s.isRenewal)
 	}
 }
 

@@ -177,7 +177,7 @@ func (w *world) turn() {
 
 // pause returns how long the next turn takes. Each jump is followed by short turns, in which the agents answer.
 func (w *world) pause() time.Duration {
-	isRestarting := slices.ContainsFunc(w.hosts, func(h *host) bool { return h.startIn > 0 })
+	isRestarting := slices.ContainsFunc(w.hosts, func(h *host) bool { return h.startIn > 0 && (h.starts > 0 || w.idle < 10) })
 	if w.idle < idleTurns || w.idle%2 == 1 || isRestarting {
 		return turnTakes
 	}
