@@ -127,9 +127,11 @@ func (w *world) isCanaryFor(h *host, c *client) bool {
 		return false
 	}
 
-	others := slices.DeleteFunc(w.membersOf(h.datacenter), func(x *host) bool { return x == h || x.running == nil })
-	hasLogins := func(x *host) bool { return x.running.HasLogins() }
-	return len(others) > 0 && !slices.ContainsFunc(others, hasLogins) || len(others) == 0 && len(w.membersOf(h.datacenter)) > 1
+	// A node that has stopped since the order still counts.
+	others := slices.DeleteFunc(slices.Clone(w.hosts), func(x *host) bool {
+		return x == h || x.datacenter != h.datacenter || x.hasLeft && x.downSince < h.restart.turn-startTurns
+	})
+	return len(others) > 0 && !slices.ContainsFunc(others, func(x *host) bool { return x.running != nil && x.running.HasLogins() })
 }
 
 // judgeRetirement is called just before the role cassandra loses its login.

@@ -110,12 +110,15 @@ func (w *world) prove(h *host, claim string) []*agentv1.Proof {
 	a, port := h.agent, storeFacts(h).Ports[0]
 	proof := &agentv1.Proof{Port: port, Verdict: agentv1.Verdict_VERDICT_ACCEPTED, ServedSha256: a.store.leaf, Asked: true}
 
-	caller := record.Caller{Node: a.Node, UID: a.UID, Incarnation: a.Incarnation}
+	caller := record.Caller{Node: a.Node, Cluster: w.cluster, UID: a.UID, Incarnation: a.Incarnation}
 	request := &agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: []*agentv1.Port{port}, LeafSha256: a.store.leaf}
 	tasks, prober, err := w.csm.Fleet.RequestProofs(w.ctx, caller, request, func(_, controller string) bool { return controller != "" })
 	w.must(err)
 
 	at := slices.IndexFunc(w.hosts, func(x *host) bool { return !x.isLost && x.agent != nil && x.agent.Node == prober })
+	if at < 0 && !slices.ContainsFunc(w.hosts, func(x *host) bool { return x.running == nil || x.agent.stream == "" || !x.agent.hasStore() }) {
+		w.failf("no neighbour proves the renewal of %s on a healthy ring", h.name)
+	}
 	if at < 0 {
 		return nil
 	}

@@ -186,6 +186,9 @@ func (w *world) pause() time.Duration {
 	if waits := w.status.Awaits; len(waits) == 1 && waits[0].Code == "window" {
 		jump = waits[0].Until.Sub(w.now())
 	}
+	if slices.ContainsFunc(w.hosts, func(h *host) bool { return h.agent.store.claim != "" }) {
+		jump = min(jump, renewalTakes)
+	}
 	for _, e := range w.events {
 		jump = min(jump, e.at.Sub(w.now()))
 	}
