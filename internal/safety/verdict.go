@@ -105,7 +105,7 @@ func (n Node) result(rule int) Result {
 type Cluster struct {
 	Name  string
 	Nodes []Node
-	// Failed holds the IDs of rules that failed by other evidence. They count where the nodes cannot tell.
+	// Failed holds the IDs of rules that failed by other evidence. They count where no node can tell.
 	Failed []string
 }
 
@@ -114,12 +114,13 @@ func (c Cluster) Judge() (Verdict, *Rule) {
 	var failed []*Rule
 	var unknown []string
 	for i, r := range Rules {
-		worst := Met
+		worst, isSeenMet := Met, false
 		for _, n := range c.Nodes {
 			worst = max(worst, n.result(i))
+			isSeenMet = isSeenMet || n.Observed && n.result(i) == Met
 		}
 
-		if worst == NotMet || worst == NotKnown && slices.Contains(c.Failed, r.ID) {
+		if worst == NotMet || worst == NotKnown && !isSeenMet && slices.Contains(c.Failed, r.ID) {
 			failed = append(failed, r)
 		} else if worst == NotKnown && !slices.Contains(unknown, r.Examine.Topic) {
 			unknown = append(unknown, r.Examine.Topic)

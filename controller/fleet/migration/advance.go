@@ -40,10 +40,10 @@ func (r *run) advance(f facts) []Reason {
 
 	switch busy := r.restartReasons(f); {
 	case r.State == Paused:
-		return append([]Reason{{Code: Paused, Message: "paused: " + r.Note, Remedy: "`csm migration resume`", NeedsPerson: true}}, busy...)
+		return append([]Reason{{Code: Paused, Message: "paused: " + r.Note, Remedy: "`csm migration resume --reason ...`", NeedsPerson: true}}, busy...)
 	case r.State == Halted:
 		return append([]Reason{{Code: Halted, Message: "halted: " + r.Note, NeedsPerson: true,
-			Remedy: "correct the cause, then `csm migration resume`; or `csm migration rollback`"}}, busy...)
+			Remedy: "correct the cause, then `csm migration resume --reason ...`; or `csm migration rollback --reason ...`"}}, busy...)
 	case len(busy) > 0:
 		return busy
 	case r.passInProgress():
@@ -146,7 +146,7 @@ func (r *run) restartReasons(f facts) (out []Reason) {
 		if n := f.node(m.node); m.Until != 0 || isRestarting(n) {
 			detail, remedy := n.Migration.GetDetail(), ""
 			if !n.Connected {
-				detail, remedy = "its agent is not connected", agentAwayRemedy
+				detail, remedy = "its agent is not connected", agentAwayRemedy(m.node)
 			}
 			out = append(out, Reason{Code: "restarting", Node: m.node, Remedy: remedy,
 				Message: strings.TrimSuffix(resource.Last(m.node)+" restarts: "+detail, ": ")})

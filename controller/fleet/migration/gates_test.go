@@ -262,5 +262,6 @@ func TestNoNodeGivesUpTLSWhileAPeerDialsWithIt(t *testing.T) {
 	r.must(r.set(migration.Back, nil, nil))
 	r.until("preparing n1")
 	r.nodes[1].running = plaintext.After(tlschange.Encrypt, false)
+	r.nodes[1].running.Client = plaintext.Client // an edit by hand: the rollback would undo the settings of a pass first
 	r.stuckAt("which dials with TLS", "")
 }

@@ -126,7 +126,7 @@ func whyNoLink(own, peer tlschange.Internode) (why, option string) {
 
 // lostLinks returns a reason for each peer that a subject could lose by its new settings.
 func (s step) lostLinks() (out []Reason) {
-	if !s.checksPeers || s.Spec.Goal == Restart {
+	if !s.checksPeers || s.Spec.Goal == Restart && !s.judgesEachRestart {
 		return nil
 	}
 
@@ -134,6 +134,9 @@ func (s step) lostLinks() (out []Reason) {
 	for i := range s.nodes {
 		for _, c := range changes {
 			if reason, lost := c.loses(&s.nodes[i]); lost {
+				if s.Spec.Goal == Restart && reason.Code == "peer-cut-off" {
+					reason.Remedy = "undo the edit of server_encryption_options; to change the links, use `csm migration plan`"
+				}
 				out = append(out, reason)
 				break
 			}
@@ -151,9 +154,16 @@ type linkChange struct {
 // linkChanges groups the members by their change, so that a large ring is not compared pair by pair.
 func (r *run) linkChanges(f facts, members []*member, level int) (out []linkChange) {
 	for _, m := range members {
-		c := linkChange{to: r.settingsAt(m, level).Internode, nodes: []string{m.node}}
+		c := linkChange{nodes: []string{m.node}}
 		if now := linkSettings(f.node(m.node)); now != nil {
 			c.from = *now
+		}
+		if r.Spec.Goal != Restart {
+			c.to = r.settingsAt(m, level).Internode
+		} else if file := fileSettings(f.node(m.node)); file != nil {
+			c.to = file.Internode // a plain restart loads the file as it is
+		} else {
+			continue
 		}
 		if i := slices.IndexFunc(out, func(x linkChange) bool { return x.from == c.from && x.to == c.to }); i >= 0 {
 			out[i].nodes = append(out[i].nodes, m.node)

@@ -32,14 +32,14 @@ func unfitReasons(n *move.Standing) []Reason {
 	case r.Message != "" && n.Mode != "manage":
 		r.Remedy = "run `csm-agent mode manage` on the node"
 	case r.Message != "" && !n.Connected:
-		r.Remedy = agentAwayRemedy
+		r.Remedy = agentAwayRemedy(n.Node)
 	case r.Message != "":
 	case n.Migration == nil:
 		r.Message, r.Remedy = "its agent is too old, or cannot read cassandra.yaml", "upgrade the agent; "+r.Remedy
 	case n.Migration.Problem != "":
 		r.Code, r.Message, r.Remedy = "node-problem", n.Migration.Problem, ""
 	case !n.Running:
-		r.Code, r.Message, r.Remedy = "not-running", "Cassandra is not running", "start it, or take it out with `csm node remove`"
+		r.Code, r.Message, r.Remedy = "not-running", "Cassandra is not running", stoppedRemedy(n.Node)
 	default:
 		return nil
 	}
@@ -47,7 +47,13 @@ func unfitReasons(n *move.Standing) []Reason {
 	return []Reason{r}
 }
 
-const agentAwayRemedy = "start its agent; if the host is lost, run `csm node replace` or `csm node remove`"
+func agentAwayRemedy(node string) string {
+	return "start its agent; if the host is lost, run `csm node replace` or `csm node remove " + resource.Short(node) + " --reason ...`"
+}
+
+func stoppedRemedy(node string) string {
+	return "start it, or take it out with `csm node remove " + resource.Short(node) + " --reason ...`"
+}
 
 func (s step) frozenNodes() (out []Reason) {
 	for _, m := range s.subjects {

@@ -132,11 +132,11 @@ func blindNodes(f facts, withTLS bool) (out []Reason) {
 		case n == nil, f.judgesEachRestart && !n.Met && !n.Running: // a new node may need its settings before it can start
 			continue
 		case !n.Connected:
-			why, remedy = "its agent is not connected", agentAwayRemedy
+			why, remedy = "its agent is not connected", agentAwayRemedy(l.Node)
 		case l.Truncated && (withTLS || n.Connections >= maxConnections): // an agent reports plaintext clients first
 			why = "it has more clients than its agent reports"
 		case !n.Running:
-			remedy = "start it, or take it out with `csm node remove`"
+			remedy = stoppedRemedy(l.Node)
 		}
 
 		if why != "" {

@@ -153,6 +153,16 @@ func TestNoRestartWeakensANodeUnasked(t *testing.T) {
 	}
 }
 
+func TestAPlainRestartDoesNotSplitTheRing(t *testing.T) {
+	r := newRing(t, 2, stock.After(tlschange.Require, false))
+	r.spec.Goal = migration.Restart
+	r.nodes[0].file = stock
+	r.turn()
+	r.start()
+
+	r.stuckAt("n1 would be cut off from n2", "")
+}
+
 func TestAColleagueTakesOverWithoutLosingProgress(t *testing.T) {
 	r := toSecure(t, 1, stock.After(tlschange.Require, false))
 	r.start()

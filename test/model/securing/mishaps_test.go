@@ -76,7 +76,7 @@ func (w *world) busiest() *host {
 			}
 		}
 	}
-	return w.hosts[slices.IndexFunc(w.hosts, func(h *host) bool { return !h.isLost })]
+	return w.hosts[max(0, slices.IndexFunc(w.hosts, func(h *host) bool { return !h.isLost }))]
 }
 
 func (w *world) pauseRun() {

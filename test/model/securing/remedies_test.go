@@ -3,6 +3,7 @@
 package securing
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -38,6 +39,7 @@ func remedies() []remedy {
 		{"run `nodetool drain` and restart Cassandra", func(w *world, x migration.Reason) { w.restartByHand(w.hostOf(x.Node)) }},
 		{"apply it to the resource", (*world).applyPatch},
 		{"csm migration plan --goal restart", (*world).restartRing},
+		{"undo the edit of server_encryption_options", (*world).undoEdit},
 		{"start its agent", func(*world, migration.Reason) {}}, // the mishap does, after a while
 		{"csm node remove", (*world).startOrRemove},
 		{"start it", (*world).startOrRemove},
@@ -177,6 +179,15 @@ func (w *world) restartRing(migration.Reason) {
 	w.begin(migration.Spec{Cluster: w.cluster, Goal: migration.Restart})
 }
 
+// undoEdit gives the node that a wait names first the file that it started with.
+func (w *world) undoEdit(x migration.Reason) {
+	for _, h := range w.hosts {
+		if strings.HasPrefix(x.Message, h.name+" ") {
+			w.writeYAML(h, h.startedWith)
+		}
+	}
+}
+
 func (w *world) startOrRemove(x migration.Reason) {
 	for _, h := range w.hosts {
 		switch isNamed := strings.Contains(x.Message, h.name) || resource.Last(x.Node) == h.name; {
@@ -224,7 +235,7 @@ func (w *world) resumeHalted() {
 	w.set(migration.Resume)
 }
 
-var patchName = regexp.MustCompile(`(pass|undo)-(\d)\.yaml`)
+var patchName = regexp.MustCompile(`(pass|undo)-(\d)\.yaml|secured\.yaml`)
 
 // applyPatch gives each pod's manifest the changes of the plan.
 func (w *world) applyPatch(x migration.Reason) {
@@ -237,7 +248,7 @@ func (w *world) applyPatch(x migration.Reason) {
 
 	for _, pass := range plan.Passes {
 		for _, n := range pass.Nodes {
-			if strconv.Itoa(pass.Number) != name[2] {
+			if strconv.Itoa(pass.Number) != cmp.Or(name[2], "0") {
 				continue
 			}
 

@@ -176,6 +176,9 @@ func (x *securing) resumeOrStart() (err error) {
 			return err
 		}
 	}
+	if len(p.Blockers) > 0 && p.Blockers[0].Code == "migration-runs" {
+		p.Blockers[0].Remedy = "another command has just begun it; run this command again to follow it"
+	}
 	if err := blockedError(p); err != nil {
 		return err
 	}

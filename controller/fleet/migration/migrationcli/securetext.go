@@ -87,6 +87,11 @@ func (x *securing) details(p api.MigrationPlan) *lines {
 	if len(created) > 0 {
 		out.add("New roles: %s. Their passwords go into %s.", strings.Join(created, ", "), x.file)
 	}
+	if x.m.Secure != nil && slices.ContainsFunc(x.m.Secure.Roles, func(role string) bool {
+		return slices.Contains(created, role) || slices.Contains(created, role+" (superuser)")
+	}) {
+		out.add("%s created some of these roles before. If they still exist, give its file of passwords with `--passwords FILE`.", resource.Last(x.m.Name))
+	}
 
 	if slices.ContainsFunc(p.Passes, func(pass api.PlannedPass) bool { return pass.Number > 0 }) {
 		out.add("Way back: `csm migration rollback -c %s --reason ...` undoes the passes. The roles stay as they are.", resource.Last(p.Cluster))
@@ -205,7 +210,7 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 	}
 	for _, n := range nodes {
 		for _, f := range n.Instance.Findings {
-			if f.Severity == "info" || slices.Contains(shown, f.Code) {
+			if f.Severity == "info" || n.State == "revoked" || slices.Contains(shown, f.Code) {
 				continue
 			}
 

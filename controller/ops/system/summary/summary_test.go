@@ -144,6 +144,11 @@ func TestTheRolesShowADefaultPasswordThatNoAgentHasTried(t *testing.T) {
 		t.Errorf("after a refused attempt: got %+v, want no serious problem", got)
 	}
 
+	f.Members = len(f.Nodes) + 1
+	if got := Of(f).Safety; len(got.Failed) > 0 {
+		t.Errorf("with a member that has not joined: got %+v, want no failed rule", got)
+	}
+
 	f.Nodes[0].Safety = safety.Node{}
 	if got := Of(f).Safety; got.Level != safety.NotSafe {
 		t.Errorf("without an attempt: got %+v, want not safe", got)
