@@ -48,7 +48,7 @@ func unfitReasons(n *move.Standing) []Reason {
 }
 
 func agentAwayRemedy(node string) string {
-	return "start its agent; if the host is lost, run `csm node replace` or `csm node remove " + resource.Short(node) + " --reason ...`"
+	return "start its agent; if the host is lost, run `csm node remove " + resource.Short(node) + " --reason ...`, or replace it"
 }
 
 func stoppedRemedy(node string) string {
