@@ -3,11 +3,14 @@
 package released_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
 func TestTodayGoesOnWithSignersAndAHalfDoneRun(t *testing.T) {
@@ -16,11 +19,11 @@ func TestTodayGoesOnWithSignersAndAHalfDoneRun(t *testing.T) {
 
 	e.start()
 	e.remembers()
-	e.keepsHalfDoneRun()
+	e.keepsHalfDoneRun(migration.Paused)
 	e.readsAgentFolder()
 
 	e.changed(e.Controllers[0])
-	e.keepsHalfDoneRun()
+	e.keepsHalfDoneRun(migration.Paused)
 }
 
 func TestABackupWithSignersAndAHalfDoneRunIsRestored(t *testing.T) {
@@ -28,13 +31,21 @@ func TestABackupWithSignersAndAHalfDoneRunIsRestored(t *testing.T) {
 	e := unpack(t, released.Sixth, today(t))
 
 	e.restore()
-	e.keepsHalfDoneRun()
+
+	// The leader ends the runs of a backup soon after its start, because the nodes may be further.
+	e.must(controllers.Eventually(t.Context(), patience, func() error {
+		if got := e.csm("migration", "status", "-c", "shop", "-o", "json"); !strings.Contains(got, `"state": "aborted"`) {
+			return fmt.Errorf("got %s, want an aborted run", got)
+		}
+		return nil
+	}))
+	e.keepsHalfDoneRun(migration.Aborted)
 }
 
 // keepsHalfDoneRun checks what never expires.
-func (e *deployment) keepsHalfDoneRun() {
+func (e *deployment) keepsHalfDoneRun(state string) {
 	e.t.Helper()
-	e.prints("migration status -c shop -o json", `"state": "paused"`, `"rolesWritten": true`, `"local-logins"`)
+	e.prints("migration status -c shop -o json", `"state": "`+state+`"`, `"rolesWritten": true`, `"local-logins"`)
 	e.prints("protection list shop -o json", `"port": 5005`, "behind a firewall")
 	e.prints("ca orders corp -o json", "nodes/n1", "nodes/n2")
 }
