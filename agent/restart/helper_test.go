@@ -27,7 +27,7 @@ func (n *node) pipe(path string) (release func()) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	n.must(err)
 
-	n.t.Cleanup(func() { f.Close() })
+	n.t.Cleanup(func() { _ = f.Close() })
 	return func() {
 		_, err := f.WriteString("\n")
 		n.must(err)
@@ -38,7 +38,9 @@ func (n *node) pipe(path string) (release func()) {
 func (n *node) ask(site restart.Site, held error, request map[string]any) error {
 	ours, theirs := net.Pipe()
 	defer ours.Close()
-	go restart.Serve(context.Background(), theirs, []restart.Site{site}, func() error { return held })
+	go func() {
+		_ = restart.Serve(context.Background(), theirs, []restart.Site{site}, func() error { return held }) // the reply has the result
+	}()
 
 	c, err := helper.Over("", func() (io.ReadWriteCloser, error) { return ours, nil })
 	n.must(err)

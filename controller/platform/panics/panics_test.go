@@ -65,7 +65,7 @@ func TestAnErrorPassesUnchanged(t *testing.T) {
 	var group ErrGroup
 	group.Go(func() error { return want })
 
-	if got := Catch(slog.New(slog.DiscardHandler), "count", group.Wait); got != want {
+	if got := Catch(slog.New(slog.DiscardHandler), "count", group.Wait); got != want { //nolint:errorlint // it must not be wrapped
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

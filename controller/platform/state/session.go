@@ -65,7 +65,7 @@ type results struct {
 // close must come before the session's Close. That frees the statements, which open results still use.
 func (r *results) close() {
 	for _, set := range r.sets {
-		set.Close()
+		_ = set.Close()
 	}
 	for _, row := range r.rows {
 		_ = row.Scan() // a Row has no Close, but each Scan closes it

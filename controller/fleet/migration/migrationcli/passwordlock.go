@@ -56,7 +56,7 @@ func tryLock(path string) (lock *passwordLock, err error) {
 	}
 	defer func() {
 		if lock == nil {
-			file.Close()
+			_ = file.Close()
 		}
 	}()
 
@@ -95,13 +95,13 @@ func isAtPath(file *os.File) (bool, error) {
 func (l *passwordLock) release(claim string) {
 	if claim != "" {
 		_, _ = l.file.WriteAt([]byte(claim), 0) // without its claim, a command only keeps unused passwords
-		l.file.Close()
+		_ = l.file.Close()
 		return
 	}
 
 	// Unix must remove the file while it is locked. Windows can remove it only when no command has it open.
 	if runtime.GOOS == "windows" {
-		l.file.Close()
+		_ = l.file.Close()
 	} else {
 		defer l.file.Close()
 	}
