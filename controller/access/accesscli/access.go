@@ -183,6 +183,6 @@ func listBindings(a *cli.App) *cobra.Command {
 		if isCluster(scope) {
 			r = op.ListClusterRoleBindings(scope)
 		}
-		return cli.PrintItems(s, r.Filter(strings.Join(terms, " AND ")), 0, bindingsView)
+		return cli.PrintItems(s, r.With(op.Filter(strings.Join(terms, " AND "))), 0, bindingsView)
 	})
 }

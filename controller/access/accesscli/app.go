@@ -126,7 +126,7 @@ func updateApp(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return cli.PrintOutcome(s, op.UpdateApplication(old.Name, flags.body(s, old)).IfMatch(old.ETag), appView)
+		return cli.PrintOutcome(s, op.UpdateApplication(old.Name, flags.body(s, old)).With(op.IfMatch(old.ETag)), appView)
 	})
 }
 

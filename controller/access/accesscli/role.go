@@ -199,7 +199,7 @@ func updateRole(a *cli.App) *cobra.Command {
 			return err
 		}
 		body := api.RoleBody{Description: r.Description, Permissions: r.Permissions, OwnerPermissions: r.OwnerPermissions}
-		return cli.PrintOutcome(s, op.UpdateTenantRole(roleName(scope, args[0]), body).IfMatch(r.ETag), roleView)
+		return cli.PrintOutcome(s, op.UpdateTenantRole(roleName(scope, args[0]), body).With(op.IfMatch(r.ETag)), roleView)
 	})
 }
 

@@ -20,7 +20,7 @@ func entriesOf(s *cli.Session, tenant string) op.Request[op.Page[api.AuditEntry]
 		return op.ListAuditEntries()
 	}
 	own := op.ListTenantAuditEntries(resource.Tenant(url.PathEscape(tenant)))
-	if _, _, err := cli.Get(s, own.Page(1, "")); err != nil {
+	if _, _, err := cli.Get(s, own.With(op.Paged(1, ""))); err != nil {
 		return op.ListAuditEntries()
 	}
 	return own

@@ -121,9 +121,9 @@ func searchCommand(a *cli.App) *cobra.Command {
 		case x.csv && s.Cmd.Flags().Changed("output"):
 			return fault.New(fault.Invalid, "usage", "--csv and --output are two formats").Do("use one of them")
 		case x.csv:
-			return printCSV(s, entriesOf(s, namedTenant(s)).Filter(filter), x.limit)
+			return printCSV(s, entriesOf(s, namedTenant(s)).With(op.Filter(filter)), x.limit)
 		}
-		return printEntries(s, entriesOf(s, namedTenant(s)).Filter(filter), x.limit)
+		return printEntries(s, entriesOf(s, namedTenant(s)).With(op.Filter(filter)), x.limit)
 	})
 }
 

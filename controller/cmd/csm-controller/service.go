@@ -144,9 +144,9 @@ func inviteControllers(cmd *cobra.Command, cfg settings.Config, pin, adminFile s
 
 	ctx, cancel := s.Global.Context(cmd.Context())
 	defer cancel()
-	members, _, err := client.Do(ctx, s, op.ListControllers().Linearizable())
+	members, _, err := client.Do(ctx, s, op.ListControllers().With(op.Linearizable()))
 	for fault.Is(err, fault.Unavailable) && client.Pause(ctx, 200*time.Millisecond) == nil {
-		members, _, err = client.Do(ctx, s, op.ListControllers().Linearizable())
+		members, _, err = client.Do(ctx, s, op.ListControllers().With(op.Linearizable()))
 	}
 	missing := usualControllers - len(members.Items)
 	if err != nil || missing <= 0 {

@@ -49,13 +49,13 @@ func isAbsent(s api.Store) bool { return s.State == "absent" }
 func hasStore(n api.Node, is func(api.Store) bool) bool { return slices.ContainsFunc(n.Stores, is) }
 
 func readRing(ctx context.Context, s *cli.Session, name string) (r ring, err error) {
-	if r.Cluster, _, err = cli.Do(ctx, s, op.GetCluster(name).Linearizable()); err != nil {
+	if r.Cluster, _, err = cli.Do(ctx, s, op.GetCluster(name).With(op.Linearizable())); err != nil {
 		return r, err
 	}
 	if r.Nodes, _, _, err = cli.List(s, op.ListNodes(name), 0); err != nil {
 		return r, err
 	}
-	if r.Report, _, err = cli.Do(ctx, s, op.CheckClusterReadiness(name).Linearizable()); err != nil {
+	if r.Report, _, err = cli.Do(ctx, s, op.CheckClusterReadiness(name).With(op.Linearizable())); err != nil {
 		return r, err
 	}
 	if r.CQLCA, err = readCQLCA(ctx, s, name); err != nil {

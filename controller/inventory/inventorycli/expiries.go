@@ -34,7 +34,7 @@ func expiries(a *cli.App) *cobra.Command {
 				filter = append(filter, term[1]+strconv.Quote(flag.Value.String()))
 			}
 		}
-		return cli.PrintList(s, op.ListExpiringItems().Filter(strings.Join(filter, " ")), columns, func(i api.ExpiringItem) []string {
+		return cli.PrintList(s, op.ListExpiringItems().With(op.Filter(strings.Join(filter, " "))), columns, func(i api.ExpiringItem) []string {
 			used := "unknown"
 			if !i.LastUseTime.IsZero() {
 				used = s.Ago(i.LastUseTime)

@@ -73,7 +73,7 @@ func list(a *cli.App) *cobra.Command {
 		for _, word := range args {
 			filter = append(filter, strconv.Quote(word))
 		}
-		all, raws, doc, err := cli.List(s, op.ListInventory(s.TenantName()).Filter(strings.Join(filter, " ")), *limit)
+		all, raws, doc, err := cli.List(s, op.ListInventory(s.TenantName()).With(op.Filter(strings.Join(filter, " "))), *limit)
 		if err != nil {
 			return err
 		}
@@ -139,7 +139,7 @@ func find(s *cli.Session, arg string) (string, error) {
 	if len(prefix) == 64 {
 		return s.NameIn("inventory", prefix), nil
 	}
-	all, _, _, err := cli.List(s, op.ListInventory(s.TenantName()).Filter(strconv.Quote(prefix)), 0)
+	all, _, _, err := cli.List(s, op.ListInventory(s.TenantName()).With(op.Filter(strconv.Quote(prefix))), 0)
 	all = slices.DeleteFunc(all, func(i api.InventoryItem) bool { return !strings.HasPrefix(resource.Last(i.Name), prefix) })
 	switch {
 	case err != nil:

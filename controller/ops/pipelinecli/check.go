@@ -68,7 +68,7 @@ func (j *job) expiring(s *cli.Session) (all []failure, err error) {
 	if s.Target.Cluster != "" {
 		filter += " cluster=" + strconv.Quote(s.Target.Cluster)
 	}
-	err = cli.Pages(s, op.ListInventory(s.TenantName()).Filter(filter), 0, func(page []api.InventoryItem) error {
+	err = cli.Pages(s, op.ListInventory(s.TenantName()).With(op.Filter(filter)), 0, func(page []api.InventoryItem) error {
 		for _, i := range page {
 			if i.UseCount > 0 {
 				all = append(all, failure{i.Name, i.Subject, "valid until " + i.NotAfter.UTC().Format(time.RFC3339)})
@@ -92,7 +92,7 @@ func (j *job) openFindings(s *cli.Session) (all []failure, err error) {
 		return nil, fault.New(fault.Unavailable, "not-assessed", "the tenant was not assessed within the last hour").
 			Do("run `csm compliance assess`, or wait five minutes")
 	}
-	findings, _, _, err := cli.List(s, op.ListFindings(s.TenantName()).Filter("state=open"), 0)
+	findings, _, _, err := cli.List(s, op.ListFindings(s.TenantName()).With(op.Filter("state=open")), 0)
 	for _, f := range findings {
 		if !slices.Contains(levels[:slices.Index(levels, j.findings)], f.Level) {
 			all = append(all, failure{f.Name, f.Label, f.Level + ": " + f.Rule + ": " + f.Problem})

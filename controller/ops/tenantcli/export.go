@@ -149,7 +149,7 @@ func (e *exporter) writePart(path string, paged bool) error {
 	}
 	var w io.Writer
 	for token := ""; ; {
-		page, err := getPatiently(e.Session, op.Request[op.Page[json.RawMessage]]{Call: call}.Page(1000, token))
+		page, err := getPatiently(e.Session, op.Request[op.Page[json.RawMessage]]{Call: call}.With(op.Paged(1000, token)))
 		if err == nil && w == nil {
 			w, err = e.create(path + ".jsonl")
 		}

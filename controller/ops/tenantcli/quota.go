@@ -73,6 +73,6 @@ func setQuota(a *cli.App) *cobra.Command {
 			return err
 		}
 		applyFlags(&v.Quota)
-		return cli.PrintSend(s, op.SetTenantQuota(name, v.Quota).IfMatch(v.ETag), tenantView)
+		return cli.PrintSend(s, op.SetTenantQuota(name, v.Quota).With(op.IfMatch(v.ETag)), tenantView)
 	})
 }

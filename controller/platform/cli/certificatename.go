@@ -25,7 +25,7 @@ func (s *Session) CertificateName(arg string) (string, error) {
 	if ArchiveUnavailable(err) {
 		// Active certificates are found without the archive.
 		const active = "state=active AND "
-		byPrefix := op.ListCertificates(s.TenantName()).Filter(active + "sha256=" + strconv.Quote(digits))
+		byPrefix := op.ListCertificates(s.TenantName()).With(op.Filter(active + "sha256=" + strconv.Quote(digits)))
 		if names, _ = s.matchCertificates(byPrefix, active, digits, arg); len(names) > 0 {
 			err = nil
 		}
@@ -68,7 +68,7 @@ func (s *Session) matchCertificates(search op.Request[op.Page[api.Certificate]],
 			return names, err
 		}
 	}
-	items, _, _, err := List(s, op.ListCertificates(s.TenantName()).Filter(filter+"serial="+strconv.Quote(serial)), 50)
+	items, _, _, err := List(s, op.ListCertificates(s.TenantName()).With(op.Filter(filter+"serial="+strconv.Quote(serial))), 50)
 	if fault.HasReason(err, "bad-serial") {
 		return nil, nil
 	}

@@ -73,7 +73,7 @@ func Names[T any](a *App, cmd *cobra.Command, list func(*Session) op.Request[op.
 	ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
 	defer cancel()
 	for token := ""; ; {
-		p, _, err := Do(ctx, s, op.As[op.Page[api.Named]](list(s)).Page(200, token))
+		p, _, err := Do(ctx, s, op.As[op.Page[api.Named]](list(s)).With(op.Paged(200, token)))
 		for _, item := range p.Items {
 			names = append(names, shorten(item.Name))
 		}

@@ -113,7 +113,7 @@ func (s *Session) FollowEvents() error { return s.follow(op.WatchEvents().Path) 
 
 // follow prints the events of a collection until it is interrupted.
 func (s *Session) follow(collection string) error {
-	now, _, err := Get(s, op.WatchEvents().Page(1, ""))
+	now, _, err := Get(s, op.WatchEvents().With(op.Paged(1, "")))
 	if err != nil {
 		return err
 	}

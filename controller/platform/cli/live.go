@@ -175,7 +175,7 @@ func (s *Session) changes(ctx context.Context, collection string) <-chan struct{
 func (s *Session) revisionWithin(ctx context.Context) (uint64, error) {
 	within, cancel := context.WithTimeout(ctx, readWithin)
 	defer cancel()
-	v, _, err := Do(within, s, op.WatchEvents().Page(1, "").Linearizable())
+	v, _, err := Do(within, s, op.WatchEvents().With(op.Paged(1, ""), op.Linearizable()))
 	return v.Revision, err
 }
 
@@ -190,7 +190,7 @@ func (s *Session) WaitContext() (context.Context, context.CancelFunc) {
 // Refresh reads a resource again into v and raw, and keeps both after an error. The read is linearizable, so that a
 // controller that is cut off cannot return stale data.
 func Refresh[R any](ctx context.Context, s *Session, r op.Request[R], v *R, raw *json.RawMessage) error {
-	result, body, err := Do(ctx, s, r.Linearizable())
+	result, body, err := Do(ctx, s, r.With(op.Linearizable()))
 	if err == nil {
 		*v, *raw = result, body
 	}

@@ -25,7 +25,7 @@ func pages[T any](s *Session, list op.Request[op.Page[T]], limit int, take func(
 		if limit > 0 {
 			size = min(limit-got, maxPage)
 		}
-		p, _, err := getWithin(ctx, s, op.As[rawPage](list).Page(size, token))
+		p, _, err := getWithin(ctx, s, op.As[rawPage](list).With(op.Paged(size, token)))
 		if err != nil {
 			return err
 		}

@@ -22,7 +22,7 @@ func Get[R any](s *Session, r op.Request[R]) (R, json.RawMessage, error) {
 func GetForUpdate[R any](s *Session, r op.Request[R]) (result R, etag string, err error) {
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
-	result, _, err = sendBy(r.Linearizable(), func(q call) (*answer, error) {
+	result, _, err = sendBy(r.With(op.Linearizable()), func(q call) (*answer, error) {
 		response, err := s.Client.do(ctx, q)
 		if err == nil {
 			etag = response.header.Get("ETag")
@@ -36,7 +36,7 @@ func getWithin[R any](ctx context.Context, s *Session, r op.Request[R]) (R, json
 	ctx, cancel := s.Global.Context(ctx)
 	defer cancel()
 	if s.consistent && r.Method == http.MethodGet {
-		r = r.Linearizable()
+		r = r.With(op.Linearizable())
 	}
 	return Do(ctx, s, r)
 }

@@ -192,7 +192,7 @@ func login(cmd *cobra.Command, f folder, cfg settings.Config) (*cli.Session, err
 	}
 	ctx, cancel := s.Global.Context(cmd.Context())
 	defer cancel()
-	_, _, err = cli.Do(ctx, s, op.ListClusters(s.TenantName()).Linearizable())
+	_, _, err = cli.Do(ctx, s, op.ListClusters(s.TenantName()).With(op.Linearizable()))
 	return s, err
 }
 

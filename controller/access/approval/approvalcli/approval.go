@@ -47,7 +47,7 @@ func list(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		r := op.ListApprovals(s.TenantName())
 		if state != "" {
-			r = r.Filter(fmt.Sprintf("state=%q", state))
+			r = r.With(op.Filter(fmt.Sprintf("state=%q", state)))
 		}
 		items, raws, doc, err := cli.List(s, r, limit)
 		if err != nil {

@@ -103,6 +103,6 @@ func update(a *cli.App) *cobra.Command {
 		if err := flags.apply(s, &b); err != nil {
 			return err
 		}
-		return cli.PrintSend(s, op.UpdateTrustRule(name, b).IfMatch(r.ETag), ruleView)
+		return cli.PrintSend(s, op.UpdateTrustRule(name, b).With(op.IfMatch(r.ETag)), ruleView)
 	})
 }

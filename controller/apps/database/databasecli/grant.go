@@ -39,7 +39,7 @@ func (g *grantFlags) matches(other api.DataGrant) bool {
 
 // read returns the role with its ETag, and whether any role is declared as its member. The role is zero unless CSM owns a live one.
 func (g *grantFlags) read(s *cli.Session, cluster string) (role api.DatabaseRole, etag string, hasMembers bool, err error) {
-	all, _, _, err := cli.List(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{}).Linearizable(), 0)
+	all, _, _, err := cli.List(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{}).With(op.Linearizable()), 0)
 	for _, r := range all {
 		switch {
 		case r.State != "active" && r.State != "pending":
@@ -79,7 +79,7 @@ func grant(a *cli.App) *cobra.Command {
 		grants := append(old.Grants, g.DataGrant) // the controller merges grants on one resource
 		request := op.CreateDatabaseRole(cluster, api.NewDatabaseRole{Role: g.name(), Grants: grants})
 		if old.Name != "" {
-			request = op.UpdateDatabaseRole(old.Name, api.DatabaseRoleChange{Grants: &grants}).IfMatch(etag)
+			request = op.UpdateDatabaseRole(old.Name, api.DatabaseRoleChange{Grants: &grants}).With(op.IfMatch(etag))
 		}
 		if err := sendRole(s, request); err != nil {
 			return err
@@ -118,7 +118,7 @@ func revoke(a *cli.App) *cobra.Command {
 				return fault.New(fault.NotFound, "no-such-grant", "the role %q has no such grant", old.Role).
 					Do("name a --keyspace as `csm db roles %s` shows it", old.Role)
 			}
-			request = op.UpdateDatabaseRole(old.Name, api.DatabaseRoleChange{Grants: &kept}).IfMatch(etag)
+			request = op.UpdateDatabaseRole(old.Name, api.DatabaseRoleChange{Grants: &kept}).With(op.IfMatch(etag))
 		}
 		if err := cli.ConfirmRequest(s, request); err != nil {
 			return err

@@ -147,7 +147,7 @@ func awaitRoles(s *cli.Session, cluster string, selected func(api.DatabaseRole) 
 	defer cancel()
 	for _, state := range []string{"pending", "ending"} {
 		for {
-			all, _, _, err := cli.List(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{State: state}).Linearizable(), 0)
+			all, _, _, err := cli.List(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{State: state}).With(op.Linearizable()), 0)
 			if err != nil {
 				return err
 			}

@@ -65,7 +65,7 @@ func update(a *cli.App) *cobra.Command {
 		}
 		return cli.PrintConfirmed(s, op.UpdateGateway(name, api.GatewaySettings{Host: cli.Given(s, "host", *host, old.Host),
 			MetadataPort: cmp.Or(int(*metadataPort), old.MetadataPort), CQLPort: cmp.Or(int(*cqlPort), old.CQLPort),
-			Datacenter: cli.Given(s, "datacenter", *datacenter, old.Datacenter)}).IfMatch(etag), gatewayView)
+			Datacenter: cli.Given(s, "datacenter", *datacenter, old.Datacenter)}).With(op.IfMatch(etag)), gatewayView)
 	})
 }
 
@@ -95,7 +95,7 @@ func create(a *cli.App) *cobra.Command {
 
 // createAndRollOut accepts a gateway that exists with the same settings, so that the command can be repeated.
 func createAndRollOut(s *cli.Session, name string, b api.NewGateway) error {
-	g, raw, err := cli.Get(s, op.GetGateway(name).Linearizable())
+	g, raw, err := cli.Get(s, op.GetGateway(name).With(op.Linearizable()))
 	same := strings.EqualFold(g.Host, b.Host) && g.MetadataPort == b.MetadataPort && g.CQLPort == b.CQLPort &&
 		g.Datacenter == cmp.Or(b.Datacenter, g.Datacenter)
 	if fault.Is(err, fault.NotFound) || err == nil && !same {

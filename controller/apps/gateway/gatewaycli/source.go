@@ -25,7 +25,7 @@ type restSource struct {
 // takes old ones.
 func (r *restSource) Routes(ctx context.Context) (t proxy.RoutingTable, err error) {
 	request := op.GetGatewayRoutes(r.name)
-	if err = fetchInto(ctx, r.session, request.Linearizable(), &t); fault.Is(err, fault.Unavailable) && !r.answered {
+	if err = fetchInto(ctx, r.session, request.With(op.Linearizable()), &t); fault.Is(err, fault.Unavailable) && !r.answered {
 		err = fetchInto(ctx, r.session, request, &t)
 	}
 	r.answered = r.answered || err == nil

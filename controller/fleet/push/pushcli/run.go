@@ -54,7 +54,7 @@ func follow(s *cli.Session, cluster string, nodes []string, done func(api.PushTa
 	defer cancel()
 	for {
 		// A controller that has not applied the request yet would show the targets as done.
-		all, raws, doc, err := cli.List(s, op.ListPushTargets(cluster).Linearizable(), 0)
+		all, raws, doc, err := cli.List(s, op.ListPushTargets(cluster).With(op.Linearizable()), 0)
 		if s.Wait && fault.Is(err, fault.Unavailable) && cli.Pause(ctx, pollEvery) == nil {
 			continue // the next leader continues the push
 		}

@@ -264,7 +264,7 @@ func (d *drill) gist(p api.RotationPlan) []string {
 // application.
 func (d *drill) follow(ctx context.Context, r rotationView, want string) (rotationView, error) {
 	for {
-		if x, _, err := cli.Do(ctx, d.Session, getRotation(r.Name).Linearizable()); err == nil {
+		if x, _, err := cli.Do(ctx, d.Session, getRotation(r.Name).With(op.Linearizable())); err == nil {
 			if x.Phase != d.report.Phase {
 				d.saw("phase %s; %d queries so far, %d failed", x.Phase, d.queries(), d.failures())
 			}

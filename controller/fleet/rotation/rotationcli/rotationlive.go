@@ -85,7 +85,7 @@ func readWaves(s *cli.Session, ctx context.Context, r rotationView) (*api.Rollou
 	if r.Rollout == "" || !r.EndTime.IsZero() {
 		return nil, nil
 	}
-	w, _, err := cli.Do(ctx, s, op.GetRollout(r.Rollout).Linearizable())
+	w, _, err := cli.Do(ctx, s, op.GetRollout(r.Rollout).With(op.Linearizable()))
 	return &w, err
 }
 

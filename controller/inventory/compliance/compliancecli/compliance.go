@@ -132,7 +132,7 @@ func configure(a *cli.App) *cobra.Command {
 		return cli.PrintConfirmed(s, op.SetComplianceSettings(s.TenantName(), api.ComplianceChoices{
 			Enforced:  cli.Given(s, "enforce", slices.DeleteFunc(given.Enforced, isNone), old.Enforced),
 			Automatic: cli.Given(s, "automatic", slices.DeleteFunc(given.Automatic, isNone), old.Automatic),
-			Budget:    cli.Given(s, "budget", given.Budget, old.Budget)}).IfMatch(etag), settingsView)
+			Budget:    cli.Given(s, "budget", given.Budget, old.Budget)}).With(op.IfMatch(etag)), settingsView)
 	})
 }
 

@@ -53,7 +53,7 @@ func listFindings(a *cli.App) *cobra.Command {
 				terms = append(terms, f[0]+"="+strconv.Quote(v))
 			}
 		}
-		return cli.PrintItems(s, op.ListFindings(s.TenantName()).Filter(strings.Join(terms, " AND ")), 0, findingsView)
+		return cli.PrintItems(s, op.ListFindings(s.TenantName()).With(op.Filter(strings.Join(terms, " AND "))), 0, findingsView)
 	})
 }
 

@@ -71,7 +71,7 @@ func update(a *cli.App) *cobra.Command {
 		return cli.PrintSend(s, op.UpdateScan(name, api.ScanSettings{Targets: targets, Ports: cli.Given(s, "ports", v.Ports, old.Ports),
 			Rate: cli.Given(s, "rate", v.Rate, old.Rate), Timeout: cli.Given(s, "probe-timeout", v.Timeout, old.Timeout),
 			Every: cli.Given(s, "every", v.Every, old.Every), Deep: cli.Given(s, "deep", v.Deep, old.Deep),
-			Owner: cli.Given(s, "owner", v.Owner, old.Owner)}).IfMatch(etag), scanView)
+			Owner: cli.Given(s, "owner", v.Owner, old.Owner)}).With(op.IfMatch(etag)), scanView)
 	})
 }
 

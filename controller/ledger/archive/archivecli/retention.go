@@ -108,7 +108,7 @@ func segments(a *cli.App) *cobra.Command {
 		if s.Cmd.Flags().Changed("tenant") {
 			terms = append(terms, "tenant="+strconv.Quote(s.Target.Tenant))
 		}
-		items, raws, doc, err := cli.List(s, op.ListArchiveSegments().Filter(strings.Join(terms, " AND ")), 0)
+		items, raws, doc, err := cli.List(s, op.ListArchiveSegments().With(op.Filter(strings.Join(terms, " AND "))), 0)
 		if err != nil {
 			return err
 		}

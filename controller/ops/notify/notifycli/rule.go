@@ -94,5 +94,5 @@ func changeRules(s *cli.Session, name string, change func([]api.ChannelRule) ([]
 	if err != nil {
 		return err
 	}
-	return cli.PrintSend(s, op.UpdateTenantChannel(name, api.ChannelChange{Rules: &all}).IfMatch(c.ETag), channelView)
+	return cli.PrintSend(s, op.UpdateTenantChannel(name, api.ChannelChange{Rules: &all}).With(op.IfMatch(c.ETag)), channelView)
 }

@@ -70,7 +70,7 @@ func settings(a *cli.App) *cobra.Command {
 			body.WebURL = &f.webURL
 		}
 		if body != (api.NotificationSettingsChange{}) {
-			if v, raw, err = cli.Send(s, op.UpdateNotificationSettings(body).IfMatch(v.ETag)); err != nil || s.DryRun {
+			if v, raw, err = cli.Send(s, op.UpdateNotificationSettings(body).With(op.IfMatch(v.ETag))); err != nil || s.DryRun {
 				return err
 			}
 		}

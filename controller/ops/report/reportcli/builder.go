@@ -48,7 +48,7 @@ func previewCommand(a *cli.App) *cobra.Command {
 	addDefinitionFlags(c, &d)
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		query := op.PreviewReportQuery{Source: d.Source, Columns: d.Columns, GroupBy: d.GroupBy, Sum: d.Sum}
-		p, raw, err := cli.Get(s, op.PreviewReport(s.TenantName(), query).Filter(d.Filter))
+		p, raw, err := cli.Get(s, op.PreviewReport(s.TenantName(), query).With(op.Filter(d.Filter)))
 		if err != nil {
 			return err
 		}

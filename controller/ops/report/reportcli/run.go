@@ -98,7 +98,7 @@ func downloadCommand(a *cli.App) *cobra.Command {
 func download(s *cli.Session, name, out string) error {
 	f, raw, err := cli.Get(s, op.GetReportFile(name))
 	if fault.Is(err, fault.NotFound) { // this controller may not have applied the job's result yet
-		f, raw, err = cli.Get(s, op.GetReportFile(name).Linearizable())
+		f, raw, err = cli.Get(s, op.GetReportFile(name).With(op.Linearizable()))
 	}
 	if err != nil {
 		return err

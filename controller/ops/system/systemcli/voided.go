@@ -31,7 +31,7 @@ func isVoided(a api.Approval) bool {
 // listVoided runs in csm, because the first plan comes from an earlier controller that cannot know what its successor voids.
 func listVoided(s *cli.Session) (voided []voidedApproval, err error) {
 	for _, state := range []string{"approved", "pending"} {
-		open, _, _, err := cli.List(s, op.ListApprovals(resource.Tenant("-")).Filter(fmt.Sprintf("state=%q", state)), 0)
+		open, _, _, err := cli.List(s, op.ListApprovals(resource.Tenant("-")).With(op.Filter(fmt.Sprintf("state=%q", state))), 0)
 		if fault.Is(err, fault.NotFound) || fault.HasReason(err, "not-upgraded") { // the old release has no approvals
 			return nil, nil
 		}

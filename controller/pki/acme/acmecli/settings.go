@@ -73,6 +73,6 @@ func update(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return cli.PrintSend(s, op.UpdateACMEDirectory(name, apply(s, d)).IfMatch(d.ETag), directoryView)
+		return cli.PrintSend(s, op.UpdateACMEDirectory(name, apply(s, d)).With(op.IfMatch(d.ETag)), directoryView)
 	})
 }

@@ -70,7 +70,7 @@ func certificateList(a *cli.App) *cobra.Command {
 			}
 		}
 		if found {
-			return listFound(s, op.ListFoundCertificates(s.TenantName()).Filter(filter).OrderBy(order), limit)
+			return listFound(s, op.ListFoundCertificates(s.TenantName()).With(op.Filter(filter), op.OrderBy(order)), limit)
 		}
 		r := op.ListCertificates(s.TenantName())
 		if system {
@@ -78,12 +78,12 @@ func certificateList(a *cli.App) *cobra.Command {
 		}
 
 		if ui.Terminal(s.Out) && s.Format() == "table" && !system && !s.Cmd.Flags().Changed("filter") {
-			err := listCertificates(s, r.Filter(strings.TrimSuffix("internal=false AND "+filter, " AND ")).OrderBy(order), limit)
+			err := listCertificates(s, r.With(op.Filter(strings.TrimSuffix("internal=false AND "+filter, " AND ")), op.OrderBy(order)), limit)
 			if !fault.Is(err, fault.Invalid) { // an older controller refuses this filter
 				return err
 			}
 		}
-		return listCertificates(s, r.Filter(filter).OrderBy(order), limit)
+		return listCertificates(s, r.With(op.Filter(filter), op.OrderBy(order)), limit)
 	})
 }
 

@@ -34,7 +34,7 @@ func revokeIssuer(s *cli.Session, issuer, why string) error {
 // revokeMany shows how many certificates are chosen, then revokes them batch by batch: a controller answers each within its limits.
 func revokeMany(s *cli.Session, what string, body api.RevokeManyBody) error {
 	request := op.RevokeCertificates(s.TenantName(), body)
-	plan, _, err := cli.Get(s, request.ValidateOnly())
+	plan, _, err := cli.Get(s, request.With(op.ValidateOnly()))
 	if err != nil {
 		return err
 	}

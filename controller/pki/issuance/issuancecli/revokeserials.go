@@ -83,7 +83,7 @@ func revokeSerials(s *cli.Session, all []api.SerialRevocation, skipped []string)
 	var missing []api.SerialRevocation
 	unchanged, notice := 0, ""
 	for some := range slices.Chunk(all, serialsPerRequest) {
-		preview, _, err := cli.Get(s, request(some).ValidateOnly())
+		preview, _, err := cli.Get(s, request(some).With(op.ValidateOnly()))
 		if err != nil {
 			return err
 		}

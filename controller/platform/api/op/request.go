@@ -48,35 +48,52 @@ type Empty struct{}
 // result itself, or that treats several operations alike.
 func As[T, R any](r Request[R]) Request[T] { return Request[T](r) }
 
-// IfMatch makes the controller refuse the request if the resource no longer has this ETag.
-func (r Request[R]) IfMatch(etag string) Request[R] {
-	r.ETag = etag
+// With returns r with some options. Request has no other method, because Go compiles each of them again for every result type
+// in every package that uses it.
+func (r Request[R]) With(options ...Option) Request[R] {
+	apply(&r.Call, options)
 	return r
 }
+
+// An Option changes a call.
+type Option func(*Call)
+
+func apply(c *Call, options []Option) {
+	c.Query = maps.Clone(c.Query)
+	for _, option := range options {
+		option(c)
+	}
+}
+
+// IfMatch makes the controller refuse the request if the resource no longer has this ETag.
+func IfMatch(etag string) Option { return func(c *Call) { c.ETag = etag } }
 
 // Filter restricts a list. An empty filter changes nothing.
-func (r Request[R]) Filter(filter string) Request[R] { return r.with("filter", filter) }
+func Filter(filter string) Option { return parameter("filter", filter) }
 
 // OrderBy orders a list. An empty order changes nothing.
-func (r Request[R]) OrderBy(order string) Request[R] { return r.with("orderBy", order) }
+func OrderBy(order string) Option { return parameter("orderBy", order) }
 
 // Linearizable makes a read see all earlier writes, and fail on a controller without a quorum.
-func (r Request[R]) Linearizable() Request[R] { return r.with("consistency", "linearizable") }
+func Linearizable() Option { return parameter("consistency", "linearizable") }
 
 // ValidateOnly makes the controller check a change without applying it.
-func (r Request[R]) ValidateOnly() Request[R] { return r.with("validateOnly", "true") }
+func ValidateOnly() Option { return parameter("validateOnly", "true") }
 
-// Page asks for at most size items of a list, after the page that returned token.
-func (r Request[R]) Page(size int, token string) Request[R] {
-	return r.with("pageSize", fmt.Sprint(size)).with("pageToken", token)
+// Paged asks for at most size items of a list, after the page that returned token.
+func Paged(size int, token string) Option {
+	return func(c *Call) {
+		parameter("pageSize", fmt.Sprint(size))(c)
+		parameter("pageToken", token)(c)
+	}
 }
 
-func (r Request[R]) with(name, value string) Request[R] {
-	if value != "" {
-		r.Query = maps.Clone(r.Query)
-		r.Query.Set(name, value)
+func parameter(name, value string) Option {
+	return func(c *Call) {
+		if value != "" {
+			c.Query.Set(name, value)
+		}
 	}
-	return r
 }
 
 type target struct {
@@ -101,6 +118,10 @@ func fitsPattern(name, pattern string) bool {
 
 // request builds a Request. query is nil or a struct, whose fields are sent if they are required or not zero.
 func request[R any](method string, t target, body, query any) Request[R] {
+	return Request[R]{newCall(method, t, body, query)}
+}
+
+func newCall(method string, t target, body, query any) Call {
 	values := url.Values{}
 	if query != nil {
 		for field, value := range reflect.ValueOf(query).Fields() {
@@ -111,7 +132,7 @@ func request[R any](method string, t target, body, query any) Request[R] {
 			}
 		}
 	}
-	return Request[R]{Call{Method: method, Path: t.path, Query: values, Body: withoutNulls(body), Err: t.err}}
+	return Call{Method: method, Path: t.path, Query: values, Body: withoutNulls(body), Err: t.err}
 }
 
 // withoutNulls returns a copy of body whose required lists and maps are empty in place of nil. The API refuses null.

@@ -39,7 +39,7 @@ func TestABodyHasItsRequiredFieldsAndNoNulls(t *testing.T) {
 
 func TestAQueryLeavesOutEmptyValuesAndDoesNotChangeItsOrigin(t *testing.T) {
 	all := ListBundles("tenants/default", ListBundlesQuery{Cluster: "prod"})
-	if got := all.Filter("").Page(5, "").Query.Encode(); got != "cluster=prod&pageSize=5" {
+	if got := all.With(Filter(""), Paged(5, "")).Query.Encode(); got != "cluster=prod&pageSize=5" {
 		t.Errorf("the page's query is %s", got)
 	}
 	if got := all.Query.Encode(); got != "cluster=prod" {

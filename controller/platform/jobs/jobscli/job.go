@@ -72,7 +72,7 @@ func visible(s *cli.Session, filter string) ([]job, error) {
 	}
 	var all []job
 	for i, parent := range parents {
-		items, raws, _, err := cli.List(s, op.ListJobs(parent).Filter(filter), 0)
+		items, raws, _, err := cli.List(s, op.ListJobs(parent).With(op.Filter(filter)), 0)
 		if err != nil && (i == 0 || !fault.Is(err, fault.Refused)) {
 			return nil, err
 		}
