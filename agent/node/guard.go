@@ -53,6 +53,7 @@ func (n *Node) acceptProtections(ctx context.Context, target *agentv1.Target) {
 	if changed {
 		n.look(ctx, true)
 		n.healthSoon()
+		n.protections.wake() // the target has woken it before these were required
 	}
 }
 

@@ -61,6 +61,7 @@ func (n *Node) watchHealth(ctx context.Context) {
 	defer n.lent.End()
 	every := cmp.Or(n.o.Instance.CQL.Every, healthEvery)
 	due := n.o.Clock.Now().Add(time.Duration(float64(healthFirst) * (0.5 + n.o.Jitter())))
+	n.checkNewNode(ctx)
 	for {
 		n.checkSelf(ctx)
 		n.proveProtections(ctx)
@@ -105,6 +106,22 @@ func (n *Node) watchHealth(ctx context.Context) {
 		}
 		n.lookHealth(ctx)
 		due = n.o.Clock.Now().Add(time.Duration(float64(n.everyHealth(every)) * (0.9 + 0.2*n.o.Jitter())))
+	}
+}
+
+// checkNewNode makes the first checks of a node at once, because the operator's first plan waits for them. Later starts of the
+// agent delay them, since a whole fleet may restart together.
+func (n *Node) checkNewNode(ctx context.Context) {
+	n.mu.Lock()
+	up := n.up
+	n.mu.Unlock()
+
+	isNew := len(n.checks.history.Worked) == 0
+	if n.o.Examine && up && isNew {
+		n.askSelfCheck()
+		n.checkSelf(ctx)
+		n.proveProtections(ctx)
+		n.lookHealth(ctx)
 	}
 }
 

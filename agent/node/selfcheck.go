@@ -27,16 +27,18 @@ import (
 const (
 	// A self-check sends a message to each member. So a large ring waits selfCheckEach for each member instead of selfCheckEvery.
 	selfCheckEvery, selfCheckEach = 2 * time.Minute, 3 * time.Second
-	// selfCheckPause is the shortest pause between the self-checks of a restart.
-	selfCheckPause = 2 * time.Second
+	// A restart gets quickChecks self-checks without delay, which is all that a sound node needs. Further ones are selfCheckPause apart.
+	quickChecks, selfCheckPause = 3, 2 * time.Second
 	// workedFile, in the state folder, has a line for each check that has passed at some time.
 	workedFile = "checks-passed"
 )
 
 // selfChecks show whether Cassandra does its job. They need the agent's login, so the health goroutine makes them.
 type selfChecks struct {
-	history     selfcheck.History
-	due, ended  time.Time
+	history    selfcheck.History
+	due, ended time.Time
+	// inRow counts the checks that have followed each other closely.
+	inRow       int
 	datacenters map[netip.Addr]string
 	asked       atomic.Bool
 
@@ -46,6 +48,17 @@ type selfChecks struct {
 	// membersHere is the size of the node's data centre, or 0.
 	membersHere int
 	reverse     reverseName
+}
+
+func (c *selfChecks) hasRested(now time.Time) bool {
+	return c.inRow < quickChecks || now.Sub(c.ended) >= selfCheckPause
+}
+
+func (c *selfChecks) noteStart(now time.Time) {
+	if now.Sub(c.ended) > 2*selfCheckPause {
+		c.inRow = 0
+	}
+	c.inRow++
 }
 
 func (n *Node) workedPath() string { return filepath.Join(n.folder.Dir(), workedFile) }
@@ -88,11 +101,12 @@ func (n *Node) checkSelf(ctx context.Context) {
 
 	isCheckable := inst != nil && inst.Product == ""
 	hasRestarted := isCheckable && up && !c.ended.IsZero() && inst.Process.ID != c.report.Process
-	isWanted := (c.asked.Load() || hasRestarted) && n.o.Clock.Since(c.ended) >= selfCheckPause
+	isWanted := (c.asked.Load() || hasRestarted) && c.hasRested(n.o.Clock.Now())
 	if !isWanted && n.o.Clock.Now().Before(c.due) {
 		return
 	}
 	c.asked.Store(false)
+	c.noteStart(n.o.Clock.Now())
 
 	var report selfcheck.Report
 	var findings []cassandra.Finding

@@ -2,7 +2,9 @@ package node
 
 import (
 	"maps"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -19,5 +21,25 @@ func TestARestartWaitsForEveryClientButTheControllers(t *testing.T) {
 	want := map[string]int{"10.0.0.7 (java)": 2, "10.0.0.7 (unnamed driver)": 1}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestOnlyTheFirstSelfChecksOfARestartComeAtOnce(t *testing.T) {
+	var c selfChecks
+	now := time.Unix(1e9, 0)
+
+	for restart := range 2 {
+		var got []int
+		for tenth := range 50 {
+			if now = now.Add(time.Second / 10); c.hasRested(now) {
+				c.noteStart(now)
+				c.ended, got = now, append(got, tenth)
+			}
+		}
+
+		if want := []int{0, 1, 2, 22, 42}; !slices.Equal(got, want) {
+			t.Errorf("restart %d: got checks at %v tenths of a second, want %v", restart, got, want)
+		}
+		now = now.Add(time.Minute)
 	}
 }
