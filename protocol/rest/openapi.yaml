@@ -9633,7 +9633,7 @@ components:
             - restart
           type: string
         quiet:
-          description: how long no client may have been seen that a pass would cut off; default 24h
+          description: how long no client may have been seen that a pass would cut off; default 24h, or 0s in a trial
           examples:
             - 168h
           maxLength: 32
@@ -9833,7 +9833,7 @@ components:
           minLength: 64
           type: string
         quiet:
-          description: how long no client may have been seen that a pass would cut off; default 24h
+          description: how long no client may have been seen that a pass would cut off; default 24h, or 0s in a trial
           examples:
             - 168h
           maxLength: 32
@@ -18110,7 +18110,7 @@ components:
             - array
             - "null"
         quiet:
-          description: default 24h, or 0s for one node that has seen no client
+          description: default 24h; 0s in a trial, or for one node that has seen no client
           examples:
             - 168h
           maxLength: 32
@@ -18323,7 +18323,7 @@ components:
           minLength: 64
           type: string
         quiet:
-          description: default 24h, or 0s for one node that has seen no client
+          description: default 24h; 0s in a trial, or for one node that has seen no client
           examples:
             - 168h
           maxLength: 32

@@ -55,7 +55,7 @@ func (p MigrationPlan) onlyRestores() bool { return len(p.Passes) == 1 && p.Pass
 
 func describeWatch(quiet time.Duration) string {
 	if quiet == 0 {
-		return "CSM does not watch for clients first"
+		return "CSM waits only for clients that are connected"
 	}
 
 	exact := strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(quiet.String())

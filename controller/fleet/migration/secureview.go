@@ -60,8 +60,8 @@ type SecureProof struct {
 	Time    time.Time `json:"time"`
 }
 
-// IsTrial reports whether a cluster has one node, which can list its clients and has seen none.
-func (m Migrations) IsTrial(ctx context.Context, cluster string) (bool, error) {
+// IsUnused reports whether a cluster has one node, which can list its clients and has seen none.
+func (m Migrations) IsUnused(ctx context.Context, cluster string) (bool, error) {
 	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (bool, error) {
 		seen, err := ring.Clients(ctx, q, cluster)
 		return len(seen.Looks) == 1 && seen.Looks[0].Unseen == "" && !slices.ContainsFunc(seen.Clients, isApplication), err

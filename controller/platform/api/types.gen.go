@@ -2383,7 +2383,7 @@ type Migration struct {
 type MigrationBody struct {
 	ByRack          bool     `json:"byRack,omitzero"`          // restart up to 16 nodes of a rack at once
 	Goal            string   `json:"goal,omitzero"`            // default mutual-tls (known values: mutual-tls, logins, restart)
-	Quiet           string   `json:"quiet,omitzero"`           // how long no client may have been seen that a pass would cut off; default 24h
+	Quiet           string   `json:"quiet,omitzero"`           // how long no client may have been seen that a pass would cut off; default 24h, or 0s in a trial
 	VerifyEndpoints bool     `json:"verifyEndpoints,omitzero"` // turn on require_endpoint_verification between nodes
 	Windows         []string `json:"windows,omitzero"`         // nodes restart only then, UTC
 }
@@ -2436,7 +2436,7 @@ type MigrationStart struct {
 	ByRack          bool     `json:"byRack,omitzero"` // restart up to 16 nodes of a rack at once
 	Goal            string   `json:"goal,omitzero"`   // default mutual-tls (known values: mutual-tls, logins, restart)
 	PlanHash        string   `json:"planHash"`        // of migrations:plan for the same body
-	Quiet           string   `json:"quiet,omitzero"`  // how long no client may have been seen that a pass would cut off; default 24h
+	Quiet           string   `json:"quiet,omitzero"`  // how long no client may have been seen that a pass would cut off; default 24h, or 0s in a trial
 	Reason          string   `json:"reason"`
 	VerifyEndpoints bool     `json:"verifyEndpoints,omitzero"` // turn on require_endpoint_verification between nodes
 	Windows         []string `json:"windows,omitzero"`         // nodes restart only then, UTC
@@ -4015,7 +4015,7 @@ type ScheduleDrillRequest struct {
 
 type SecureBody struct {
 	Add     []string `json:"add,omitzero"`     // stages that cost further restarts or cut off a user of JMX
-	Quiet   string   `json:"quiet,omitzero"`   // default 24h, or 0s for one node that has seen no client
+	Quiet   string   `json:"quiet,omitzero"`   // default 24h; 0s in a trial, or for one node that has seen no client
 	Skip    []string `json:"skip,omitzero"`    // stages to leave out, with those that need them
 	Windows []string `json:"windows,omitzero"` // nodes restart only then, UTC
 }
@@ -4064,7 +4064,7 @@ type SecureStage struct {
 type SecureStart struct {
 	Add      []string `json:"add,omitzero"`   // stages that cost further restarts or cut off a user of JMX
 	PlanHash string   `json:"planHash"`       // of migrations:planSecure for the same body
-	Quiet    string   `json:"quiet,omitzero"` // default 24h, or 0s for one node that has seen no client
+	Quiet    string   `json:"quiet,omitzero"` // default 24h; 0s in a trial, or for one node that has seen no client
 	Reason   string   `json:"reason"`
 	Skip     []string `json:"skip,omitzero"`    // stages to leave out, with those that need them
 	Windows  []string `json:"windows,omitzero"` // nodes restart only then, UTC

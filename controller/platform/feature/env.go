@@ -24,6 +24,8 @@ type Env struct {
 	// Rehearsal is true on a copy that must not reach anything of its original. It runs only local loops and refuses writes, so
 	// only a read that connects to something has to check it.
 	Rehearsal bool
+	// IsTrial is true under `csm-controller dev`.
+	IsTrial bool
 
 	// Store reads the replicated state, and Log changes it.
 	Store  *state.Store

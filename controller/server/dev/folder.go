@@ -76,6 +76,8 @@ func (f folder) open(ctx context.Context, port int, log *slog.Logger) (cfg setti
 	if cfg, err = config.Load(cfg, config.Options{Path: f.configFile(), Environ: []string{}}); err != nil {
 		return cfg, err
 	}
+	cfg.IsTrial = true
+
 	if port != 0 && cfg.Listen.API != address(port) {
 		return cfg, fault.New(fault.Conflict, "other-port", "the controller in %s listens on %s", f, cfg.Listen.API).
 			Do("leave out --port, or start another controller with --dir")

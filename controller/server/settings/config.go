@@ -114,6 +114,9 @@ type Config struct {
 	Tracing otlp.Config `yaml:"tracing"`
 	// The controller's log, on stderr.
 	Log cli.Log `yaml:"log"`
+
+	// IsTrial is set by `csm-controller dev`. No file can set it.
+	IsTrial bool `yaml:"-"`
 }
 
 // SignerConfig holds the limits of the store of the signing keys, for this controller.

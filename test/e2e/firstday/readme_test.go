@@ -72,6 +72,7 @@ func (m *machine) secureStockCassandra(flags string) *terminal {
 	_, _, secure, _ := readmeCommands(m.t)
 	securing := m.open(secure + flags)
 	word := securing.await(`type "(\w+)" to go on: `)
+	m.open("csm status").exits(0)
 	if readStores(m.t, n.Config) != original {
 		m.t.Fatal("cassandra.yaml changed before the plan was confirmed")
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
-	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
 )
 
 var update = flag.Bool("update", false, "write the real output into the pages of docs/start")
@@ -51,8 +50,7 @@ func TestTheTourShowsWhatItsCommandsPrint(t *testing.T) {
 	must(t, errors.Join(first.WriteEnv(), second.WriteEnv()))
 	second.JVM = append(second.JVM, "-Dcassandra.ring_delay_ms=10000", "-Dcassandra.broadcast_interval_ms=10000")
 
-	cqlsh := filepath.Join(thirdparty.Python(t, "cqlsh==6.2.2", "cassandra-driver==3.30.1"), "bin")
-	m.env = append(m.env, "PATH="+programs.Dir(t)+":"+cqlsh+":"+os.Getenv("PATH"))
+	m.installCqlsh()
 	t.Cleanup(func() { // a Cassandra that the agent has restarted is no child of the test
 		if inst, _, err := (cassandra.Options{}).Read(first.Config); err == nil && inst.Process.PID != 0 {
 			_ = syscall.Kill(inst.Process.PID, syscall.SIGKILL)
@@ -147,8 +145,6 @@ func (r *tour) enter(command string) string {
 		term.await(agentReported)
 	case strings.Contains(command, "csm-agent join"):
 		term.await("next: start Cassandra")
-	case command == "csm status" && r.typed.Words["HASH"] == "": // before any plan; the page explains its warnings
-		return term.exits(10)
 	default:
 		return term.exits(0)
 	}

@@ -5,6 +5,7 @@ package bundlefile
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"crypto"
 	"crypto/rand"
 	"crypto/x509"
@@ -14,6 +15,7 @@ import (
 	"io/fs"
 	"maps"
 	"net"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -43,6 +45,19 @@ type Contents struct {
 type Address struct{ Host, Port string }
 
 func (a Address) String() string { return net.JoinHostPort(a.Host, a.Port) }
+
+// Host returns one of the names of a node's certificate, and prefers the addresses on which the node serves clients.
+func Host(names []string, addresses ...string) string {
+	for _, address := range addresses {
+		if ip, err := netip.ParseAddr(address); err == nil {
+			address = ip.String()
+		}
+		if slices.Contains(names, address) {
+			return address
+		}
+	}
+	return cmp.Or(names...)
+}
 
 // Config is the file config.json.
 type Config struct {

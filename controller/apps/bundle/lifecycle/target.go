@@ -3,7 +3,6 @@ package lifecycle
 import (
 	"cmp"
 	"context"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -105,7 +104,8 @@ func contactPoints(nodes []fleet.NodeFacts, datacenter string) (string, []bundle
 	datacenter = cmp.Or(datacenter, known[0])
 	var out []bundlefile.Address
 	for _, n := range nodes {
-		if host := hostOf(n); n.Instance.Datacenter == datacenter && host != "" && len(out) < maxContactPoints {
+		host := bundlefile.Host(n.Names.All(), n.Instance.BroadcastRpcAddress, n.Instance.RpcAddress)
+		if n.Instance.Datacenter == datacenter && host != "" && len(out) < maxContactPoints {
 			out = append(out, bundlefile.Address{Host: host, Port: strconv.Itoa(int(n.Instance.NativePort))})
 		}
 	}
@@ -114,20 +114,6 @@ func contactPoints(nodes []fleet.NodeFacts, datacenter string) (string, []bundle
 			Do("use one of: %.300s", strings.Join(known, ", "))
 	}
 	return datacenter, out, nil
-}
-
-// hostOf returns a name of the node's certificate, and prefers the address on which the node serves clients.
-func hostOf(n fleet.NodeFacts) string {
-	names := n.Names.All()
-	for _, address := range []string{n.Instance.BroadcastRpcAddress, n.Instance.RpcAddress} {
-		if ip, err := netip.ParseAddr(address); err == nil {
-			address = ip.String()
-		}
-		if slices.Contains(names, address) {
-			return address
-		}
-	}
-	return cmp.Or(names...)
 }
 
 func warningsOf(g gateway.Gateway, nodes []fleet.NodeFacts) (warnings []string) {

@@ -21,45 +21,74 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+// cqlsh is one run of `csm db shell`.
+type cqlsh struct {
+	*cli.Session
+	cluster, role, ttl, passwords string
+	program                       string
+	args                          []string
+}
+
 func shell(a *cli.App) *cobra.Command {
-	var b api.NewAccessRequest
-	c := &cobra.Command{Use: "shell [-- CQLSH-ARGUMENT...]", Short: "Open cqlsh with temporary access", Args: cobra.ArbitraryArgs,
-		Long: "Waits until a second person approves, and runs cqlsh. When cqlsh exits, csm ends the access, deletes its files,\n" +
-			"and exits with the same code.",
-		Example: "  csm db shell -c prod-eu --role shop_reader --reason 'incident 4711'\n" +
+	var x cqlsh
+	c := &cobra.Command{Use: "shell [-- CQLSH-ARGUMENT...]", Short: "Open cqlsh with a saved password or temporary access", Args: cobra.ArbitraryArgs,
+		Long: "Gets a certificate, and logs in as the superuser whose password `csm cluster secure` has saved.\n" +
+			"With --role and without --passwords, it asks for temporary access instead, and waits until a second person approves.\n" +
+			"When cqlsh exits, csm revokes the certificate or the access, deletes its files, and exits with the same code.",
+		Example: "  csm db shell -c dev\n  csm db shell -c prod-eu --role shop_reader --reason 'incident 4711'\n" +
 			"  csm db shell -c prod-eu --role shop_reader --reason 'incident 4711' -- -f report.cql"}
-	c.Flags().StringVar(&b.Role, "role", "", "Cassandra role whose permissions you need")
-	c.Flags().StringVar(&b.Duration, "ttl", "1h", "time limit, at most 24h")
-	cqlsh := c.Flags().String("cqlsh", "cqlsh", "name or path of cqlsh")
-	_ = c.MarkFlagRequired("role") // fails only for an unknown flag
-	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
-		if err := s.NeedReason(); err != nil {
-			return err
-		}
+	c.Flags().StringVar(&x.role, "role", "", "Cassandra role whose permissions you need")
+	c.Flags().StringVar(&x.passwords, "passwords", "", "file of saved passwords (default CLUSTER-passwords.json, unless --role is given)")
+	c.Flags().StringVar(&x.ttl, "ttl", "1h", "time limit of temporary access, at most 24h")
+	c.Flags().StringVar(&x.program, "cqlsh", "cqlsh", "name or path of cqlsh")
+
+	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) (err error) {
 		if len(args) > 0 && c.ArgsLenAtDash() != 0 {
 			return fault.New(fault.Invalid, "usage", "unexpected argument %.60q", args[0]).Do("put the arguments of cqlsh after --")
 		}
-		program, err := exec.LookPath(*cqlsh)
-		if err != nil {
+		if c.Flags().Changed("role") && x.role == "" { // a script's empty variable must not make it a superuser
+			return fault.New(fault.Invalid, "usage", "--role is empty").Do("name a Cassandra role")
+		}
+		if x.program, err = exec.LookPath(x.program); err != nil {
 			return fault.Wrap(err, fault.Invalid, "no-cqlsh", "cannot find cqlsh").Do("run `pip install cqlsh`, or name it with --cqlsh")
 		}
-		b.Reason, s.Wait = s.Reason, true
-		r, _, err := cli.Send(s, op.CreateAccessRequest(cluster, b))
-		if err != nil || s.DryRun {
-			return err
+
+		x.Session, x.cluster, x.args = s, cluster, args
+		if x.role != "" && x.passwords == "" {
+			return x.withTemporaryAccess()
 		}
-		// From here on, no signal may end csm before it has cleaned up.
-		signals := make(chan os.Signal, 4)
-		signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-		defer signal.Stop(signals)
-		defer endAccess(s, r)
-		file, _, err := cli.Send(s, op.DownloadBundle(r.Bundle, api.DownloadBundleBody{}))
-		if err != nil {
-			return err
-		}
-		s.Say("you have the role %q until cqlsh exits, or until %s", r.Role, s.At(r.ExpireTime))
-		return runCqlsh(s, program, args, file.Archive, signals)
+		return x.withSavedPassword()
 	})
+}
+
+func (x cqlsh) withTemporaryAccess() error {
+	if err := x.NeedReason(); err != nil {
+		return err
+	}
+
+	x.Wait = true
+	r, _, err := cli.Send(x.Session, op.CreateAccessRequest(x.cluster, api.NewAccessRequest{Role: x.role, Duration: x.ttl, Reason: x.Reason}))
+	if err != nil || x.DryRun {
+		return err
+	}
+
+	signals := catchSignals()
+	defer signal.Stop(signals)
+	defer endAccess(x.Session, r)
+
+	file, _, err := cli.Send(x.Session, op.DownloadBundle(r.Bundle, api.DownloadBundleBody{}))
+	if err != nil {
+		return err
+	}
+	x.Say("you have the role %q until cqlsh exits, or until %s", r.Role, x.At(r.ExpireTime))
+	return runCqlsh(x.Session, x.program, x.args, file.Archive, signals)
+}
+
+// catchSignals keeps a signal from ending csm before it has cleaned up.
+func catchSignals() chan os.Signal {
+	signals := make(chan os.Signal, 4)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	return signals
 }
 
 func runCqlsh(s *cli.Session, program string, args []string, archive []byte, signals <-chan os.Signal) error {

@@ -28,7 +28,7 @@ var permissions = rest.Permissions{
 func Feature(env feature.Env, hostNames hostnames.Judge, readRoles migration.RoleReader, writeRoles migration.RoleWriter) feature.Feature {
 	m := migration.Migrations{Store: env.Store, Log: env.Log, Clock: env.Clock, ReadRoles: readRoles, HostNames: hostNames}
 	return feature.Feature{Permissions: permissions, Events: migration.Events, Diagnose: m.Waits,
-		Routes:     func(a *rest.API) { api{a, m, writeRoles}.routes() },
+		Routes:     func(a *rest.API) { api{a, m, writeRoles, env.IsTrial}.routes() },
 		Conditions: func(ctx context.Context) ([]health.Condition, error) { return conditions(ctx, m) },
 		Metrics:    []feature.Metrics{metrics(m)},
 		Loops: []feature.Loop{{Name: "carry on migrations", AfterRestore: feature.Held, Leader: true, Every: time.Second,

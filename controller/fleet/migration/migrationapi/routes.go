@@ -25,6 +25,7 @@ type api struct {
 	*rest.API
 	migrations migration.Migrations
 	writeRoles migration.RoleWriter
+	isTrial    bool
 }
 
 // Migration is a migration with its etag.
@@ -46,21 +47,24 @@ func (p MigrationPath) name() string { return p.ClusterPath.Name() + "/migration
 // MigrationBody describes a requested migration.
 type MigrationBody struct {
 	Goal            string   `json:"goal,omitempty" enum:"mutual-tls,logins,restart" doc:"default mutual-tls"`
-	Quiet           string   `json:"quiet,omitempty" maxLength:"32" example:"168h" doc:"how long no client may have been seen that a pass would cut off; default 24h"`
+	Quiet           string   `json:"quiet,omitempty" maxLength:"32" example:"168h" doc:"how long no client may have been seen that a pass would cut off; default 24h, or 0s in a trial"`
 	VerifyEndpoints bool     `json:"verifyEndpoints,omitempty" doc:"turn on require_endpoint_verification between nodes"`
 	ByRack          bool     `json:"byRack,omitempty" doc:"restart up to 16 nodes of a rack at once"`
 	Windows         []string `json:"windows,omitempty" maxItems:"32" example:"Mon-Fri 01:00-05:00" doc:"nodes restart only then, UTC"`
 }
 
-func (b MigrationBody) spec(cluster string) (migration.Spec, error) {
+func (s api) spec(cluster string, b MigrationBody) (migration.Spec, error) {
+	if s.isTrial && b.Quiet == "" {
+		b.Quiet = "0s"
+	}
 	quiet, err := duration.Parse(cmp.Or(b.Quiet, "24h"))
 	if err != nil {
 		return migration.Spec{}, fault.New(fault.Invalid, "bad-quiet", "quiet: %q is not a time span", b.Quiet).Do("write it like 24h")
 	}
-	s := migration.Spec{Cluster: cluster, Goal: cmp.Or(b.Goal, migration.MutualTLS), VerifyEndpoints: b.VerifyEndpoints, ByRack: b.ByRack,
+	spec := migration.Spec{Cluster: cluster, Goal: cmp.Or(b.Goal, migration.MutualTLS), VerifyEndpoints: b.VerifyEndpoints, ByRack: b.ByRack,
 		Quiet: quiet.Truncate(time.Millisecond)}
-	s.Windows = append(s.Windows, b.Windows...) // an empty list must hash like a missing one
-	return s, nil
+	spec.Windows = append(spec.Windows, b.Windows...) // an empty list must hash like a missing one
+	return spec, nil
 }
 
 // MigrationStart is the request to start a reviewed plan.
@@ -145,7 +149,7 @@ func (s api) plan(ctx context.Context, in *struct {
 	rest.ClusterPath
 	Body MigrationBody
 }) (*rest.Body[migration.MigrationPlan], error) {
-	spec, err := in.Body.spec(in.Name())
+	spec, err := s.spec(in.Name(), in.Body)
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +162,7 @@ func (s api) start(ctx context.Context, in *struct {
 	rest.Created
 	Body MigrationStart
 }) (*rest.One[Migration], error) {
-	spec, err := in.Body.spec(in.Name())
+	spec, err := s.spec(in.Name(), in.Body.MigrationBody)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 type SecureBody struct {
 	Skip    []string `json:"skip,omitempty" maxItems:"16" example:"audit" doc:"stages to leave out, with those that need them"`
 	Add     []string `json:"add,omitempty" maxItems:"16" example:"jmx" doc:"stages that cost further restarts or cut off a user of JMX"`
-	Quiet   string   `json:"quiet,omitempty" maxLength:"32" example:"168h" doc:"default 24h, or 0s for one node that has seen no client"`
+	Quiet   string   `json:"quiet,omitempty" maxLength:"32" example:"168h" doc:"default 24h; 0s in a trial, or for one node that has seen no client"`
 	Windows []string `json:"windows,omitempty" maxItems:"32" example:"Mon-Fri 01:00-05:00" doc:"nodes restart only then, UTC"`
 }
 
@@ -65,14 +65,14 @@ func (s api) securedSettings(ctx context.Context, in *struct {
 }
 
 func (s api) secureSpec(ctx context.Context, cluster string, b SecureBody) (migration.Spec, error) {
-	trial, err := s.migrations.IsTrial(ctx, cluster)
+	isUnused, err := s.migrations.IsUnused(ctx, cluster)
 	if err != nil {
 		return migration.Spec{}, err
 	}
-	if trial && b.Quiet == "" {
+	if isUnused && b.Quiet == "" {
 		b.Quiet = "0s"
 	}
-	spec, err := MigrationBody{Goal: migration.Secure, Quiet: b.Quiet, Windows: b.Windows}.spec(cluster)
+	spec, err := s.spec(cluster, MigrationBody{Goal: migration.Secure, Quiet: b.Quiet, Windows: b.Windows})
 	spec.Skip = slices.Compact(slices.Sorted(slices.Values(b.Skip)))
 	spec.Add = slices.Compact(slices.Sorted(slices.Values(b.Add)))
 	return spec, err

@@ -24,8 +24,7 @@ func Command(a *cli.App) *cobra.Command {
 		statusCommand(a), listCommand(a), resumeCommand(a),
 		verbCommand(a, "pause", "Let no further node restart", "  csm migration pause -c prod-eu --reason 'pager went off'",
 			op.PauseMigration),
-		verbCommand(a, "rollback", "Undo the passes in reverse order", "  csm migration rollback -c prod-eu --reason 'latency' --wait",
-			op.BackMigration),
+		rollbackCommand(a),
 		verbCommand(a, "abort", "End a migration and leave each node as it is", "  csm migration abort -c prod-eu --reason 'new plan'",
 			op.AbortMigration))
 	c.Example = "  csm migration plan -c prod-eu\n  csm migration start -c prod-eu --plan HASH --reason 'change 4711' --wait"
@@ -76,20 +75,23 @@ type control = func(name string, body api.MigrationControl) op.Request[api.Migra
 func verbCommand(a *cli.App, verb, summary, example string, request control) *cobra.Command {
 	c := &cobra.Command{Use: verb + " [MIGRATION]", Short: summary, Args: cobra.MaximumNArgs(1), Example: example,
 		Long: "Without a name the command uses the newest migration of the cluster."}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		if err := s.NeedReason(); err != nil {
-			return err
-		}
-		m, _, err := find(s, args)
-		if err != nil {
-			return err
-		}
-		m, raw, err := rolloutcli.SendVerb(s, verb, request(m.Name, api.MigrationControl{Reason: s.Reason}))
-		if err != nil || s.DryRun {
-			return err
-		}
-		return show(s, m, raw, verb)
-	})
+	return a.Run(c, func(s *cli.Session, args []string) error { return sendVerb(s, args, verb, request) })
+}
+
+func sendVerb(s *cli.Session, args []string, verb string, request control) error {
+	if err := s.NeedReason(); err != nil {
+		return err
+	}
+	m, _, err := find(s, args)
+	if err != nil {
+		return err
+	}
+
+	m, raw, err := rolloutcli.SendVerb(s, verb, request(m.Name, api.MigrationControl{Reason: s.Reason}))
+	if err != nil || s.DryRun {
+		return err
+	}
+	return show(s, m, raw, verb)
 }
 
 // find reads the named migration, or the newest of the cluster.

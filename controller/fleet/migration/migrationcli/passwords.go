@@ -79,7 +79,7 @@ func (p *passwords) load(cluster string) error {
 		}
 	}
 
-	p.file, p.wantsSuperuser = cmp.Or(p.file, cluster+"-passwords.json"), p.newSuperuser != ""
+	p.file, p.wantsSuperuser = cmp.Or(p.file, PasswordsFile(cluster)), p.newSuperuser != ""
 	return p.read()
 }
 
@@ -93,14 +93,27 @@ func (p *passwords) readCurrent() error {
 	return nil
 }
 
+// PasswordsFile returns the default name of the file in which `csm cluster secure` saves a cluster's passwords.
+func PasswordsFile(clusterID string) string { return clusterID + "-passwords.json" }
+
+// ReadPasswords reads such a file.
+func ReadPasswords(file string) (saved api.RingLogins, err error) {
+	data, err := readSmall(file)
+	if err != nil {
+		return saved, err
+	}
+
+	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(data, []byte("\ufeff"))))
+	decoder.DisallowUnknownFields()
+	if decoder.Decode(&saved) != nil { // its message may quote a password
+		return api.RingLogins{}, errors.New("it is not the JSON that `csm cluster secure` writes")
+	}
+	return saved, nil
+}
+
 // read replaces saved by the file's content. A missing file has no passwords.
 func (p *passwords) read() error {
-	var saved api.RingLogins
-	data, err := readSmall(p.file)
-	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(data, []byte("\ufeff"))))
-	if decoder.DisallowUnknownFields(); err == nil && decoder.Decode(&saved) != nil {
-		err = errors.New("it is not the JSON that this command writes") // the decoder's message may quote a password
-	}
+	saved, err := ReadPasswords(p.file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return p.errUnusable(err)
 	}

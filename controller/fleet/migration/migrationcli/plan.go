@@ -18,12 +18,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-const defaultGoal, defaultQuiet = "mutual-tls", "24h"
+const defaultGoal = "mutual-tls"
 
 func addFlags(c *cobra.Command, r *api.MigrationBody) {
 	fs := c.Flags()
 	fs.StringVar(&r.Goal, "goal", defaultGoal, "mutual-tls; logins (also log in by certificate); or restart (one rolling restart, no edits)")
-	fs.StringVar(&r.Quiet, "quiet-period", defaultQuiet, "how long no client may have been seen that a pass would cut off")
+	fs.StringVar(&r.Quiet, "quiet-period", "24h", "how long no client may have been seen that a pass would cut off; 0s in a trial")
+	r.Quiet = "" // without the flag, the controller chooses
 	fs.BoolVar(&r.VerifyEndpoints, "verify-endpoints", false, "also turn on require_endpoint_verification between nodes")
 	fs.BoolVar(&r.ByRack, "by-rack", false, "restart up to 16 nodes of a rack at once")
 	fs.StringArrayVar(&r.Windows, "window", nil, "maintenance window in which nodes restart, UTC: 'Mon-Fri 01:00-05:00'")
@@ -41,7 +42,7 @@ func startLine(r api.MigrationBody, p api.MigrationPlan) string {
 		}
 	}
 	add(r.Goal != defaultGoal, "--goal", r.Goal)
-	add(r.Quiet != defaultQuiet, "--quiet-period", r.Quiet)
+	add(r.Quiet != "", "--quiet-period", r.Quiet)
 	add(r.VerifyEndpoints, "--verify-endpoints")
 	add(r.ByRack, "--by-rack")
 	for _, w := range r.Windows {

@@ -54,7 +54,7 @@ func Secure(a *cli.App) *cobra.Command {
 	flags := c.Flags()
 	flags.StringSliceVar(&x.body.Skip, "skip", nil, "leave out this stage of the plan, and those that need it")
 	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan only offers: nodes-only, endpoints, jmx, post-quantum or local-logins")
-	flags.StringVar(&x.body.Quiet, "quiet-period", "", "how long clients are watched before a stage (default 24h; 0s for one unused node)")
+	flags.StringVar(&x.body.Quiet, "quiet-period", "", "how long clients are watched before a stage (default 24h; 0s in a trial or for one unused node)")
 	flags.StringArrayVar(&x.body.Windows, "window", nil, "maintenance window in which nodes restart, UTC: 'Mon-Fri 01:00-05:00'")
 	x.addFlags(c)
 	x.out.addFlags(c, "each pass and node")
@@ -74,12 +74,17 @@ func Secure(a *cli.App) *cobra.Command {
 
 func (x *securing) again() string {
 	words := []string{"csm", "cluster", "secure", resource.Last(x.cluster)}
-	for _, name := range []string{"context", "tenant", "passwords", "superuser", "password-file", "manifest", "out-dir"} {
+	return cli.ShellWords(x.withFlags(words, "context", "tenant", "passwords", "superuser", "password-file", "manifest", "out-dir")...)
+}
+
+// withFlags appends those of the named flags that the user has given.
+func (x *securing) withFlags(words []string, names ...string) []string {
+	for _, name := range names {
 		if f := x.Cmd.Flags().Lookup(name); f.Changed {
 			words = append(words, "--"+name, f.Value.String())
 		}
 	}
-	return cli.ShellWords(words...)
+	return words
 }
 
 func (x *securing) run() error {

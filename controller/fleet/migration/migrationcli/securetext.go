@@ -228,6 +228,9 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 				out.add("%s lacks the password of %q. If it is lost, set a new one with ALTER ROLE.", x.file, role)
 			}
 		}
+		if stateOf(result.Stages, "encryption") == "done" {
+			out.add("To open cqlsh: %s", cli.ShellWords(x.withFlags([]string{"csm", "db", "shell", "-c", id}, "context", "tenant", "passwords")...))
+		}
 		out.add("Move the passwords in %s to a safe place. CSM has no copy.", x.file)
 	}
 	if len(proved) > 0 {

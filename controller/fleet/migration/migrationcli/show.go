@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
@@ -105,7 +104,7 @@ func picture(m api.Migration) ringview.View {
 	case "paused", "halted":
 		hand("go on", "resume")
 	}
-	if !m.Back && m.Goal != "restart" && slices.ContainsFunc(m.Passes, func(p api.MigrationPass) bool { return p.Number > 0 }) {
+	if !m.Back && changesSettings(m) {
 		hand("back", "rollback")
 	}
 	return v

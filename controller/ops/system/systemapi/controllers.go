@@ -87,6 +87,7 @@ type Status struct {
 	AgentAddresses []string `json:"agentAddresses,omitempty" doc:"where agents reach the controllers, as host:port"`
 	// control is the source of Controllers and Problems.
 	control consensus.Status
+	isTrial bool
 }
 
 // Verification compares the state of all controllers at one index.

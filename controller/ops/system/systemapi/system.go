@@ -92,7 +92,7 @@ func (s *api) status(ctx context.Context) (Status, error) {
 		Leader: st.Leader, Term: st.Term,
 		Applied: st.Applied, AgeMs: -1, Quorum: st.Quorum, Problems: append([]string{}, st.Problems...),
 		Controllers: []Controller{},
-		Freezes:     append([]freeze.Freeze{}, freezes...), Pin: s.Pin(ctx), control: st}
+		Freezes:     append([]freeze.Freeze{}, freezes...), Pin: s.Pin(ctx), control: st, isTrial: s.Env.IsTrial}
 	out.FIPS, out.FIPSModule = cli.FIPS()
 	if out.Grace, err = s.Grace.Current(ctx); err != nil {
 		return Status{}, err
@@ -124,13 +124,21 @@ func (s *api) status(ctx context.Context) (Status, error) {
 	return out, nil
 }
 
+// notSecuredYet are the problems with which every trial begins. A secured cluster that gets them also has a lost protection.
+var notSecuredYet = []string{"cql-plaintext", "internode-plaintext", "optional"}
+
+func (s Status) isDegradedBy(t fleet.Trouble) bool {
+	isExpected := s.isTrial && slices.Contains(notSecuredYet, t.Type)
+	return t.First.Degrades() && !isExpected
+}
+
 // stateOf summarises a status in one word.
 func stateOf(s Status) string {
 	switch {
 	case !s.Quorum:
 		return "no-quorum"
 	case len(s.Problems) > 0, slices.ContainsFunc(s.Conditions, health.Condition.Degrades),
-		slices.ContainsFunc(s.Nodes, func(t fleet.Trouble) bool { return t.First.Degrades() }):
+		slices.ContainsFunc(s.Nodes, s.isDegradedBy):
 		return "degraded"
 	}
 	for _, f := range s.Freezes {

@@ -73,7 +73,11 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	var p ui.Pairs
 	p.Add("system", "%s  %s", st.ClusterID, systemStateText(st))
 	if ui.Terminal(s.Out) && s.Format() == "table" {
+		all := len(st.Nodes) + len(st.Conditions)
 		st = withoutJudged(st, judged)
+		if st.State != "healthy" && len(st.Nodes)+len(st.Conditions) < all {
+			p.Add("problem", "a cluster above needs attention; `csm doctor` says what to do")
+		}
 	}
 	p.Add("leader", "%s", cli.Pick(st.Leader, "none"))
 	for _, f := range st.Freezes {

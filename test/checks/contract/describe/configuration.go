@@ -56,6 +56,7 @@ func walk(v reflect.Value, path string, visit func(string, reflect.Value)) {
 		name, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("yaml"), ",")
 		f, full := v.Field(i), strings.Trim(path+"."+name, ".") // an inline struct has no name
 		switch {
+		case name == "-":
 		case f.Kind() == reflect.Struct:
 			walk(f, full, visit)
 		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:

@@ -33,6 +33,9 @@ func (t *table) group(v reflect.Value, prefix string) error {
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
 		key, options, _ := strings.Cut(f.Tag.Get("yaml"), ",")
+		if key == "-" {
+			continue
+		}
 		if options == "inline" {
 			if err := t.group(v.Field(i), prefix); err != nil {
 				return err
