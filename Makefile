@@ -2,9 +2,11 @@
 SHELL       := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 MAKEFLAGS   += --no-print-directory
-# vet, staticcheck and tests share one build cache with the programs. The linker drops DWARF, so the compiler need not write it.
-# test/harness/gobuild repeats these flags.
-export GOFLAGS := -trimpath -gcflags=all=-dwarf=false
+# Tests, drills and linters share one build cache, with flags that compile quickly. What users install, and what is measured,
+# has full optimisation.
+export GOFLAGS := $(shell cat test/harness/gobuild/flags.txt)
+OPTIMISED = build programs packages packages-pkcs11 release images operator-image install-terraform kms bench bench-full
+$(OPTIMISED): export GOFLAGS := -trimpath -gcflags=all=-dwarf=false
 # The compiler and tests in process have memory to spare. Real programs run without this setting.
 LESS_GC = GOGC=400
 
@@ -17,7 +19,7 @@ LDFLAGS  = -s -w -X $(CLI).Version=$(VERSION)
 export CGO_ENABLED := 0
 GO      := go
 BUILD   := $(LESS_GC) $(GO) build -ldflags "$(LDFLAGS)"
-COMPILE := $(LESS_GC) GO_LDFLAGS="$(LDFLAGS)" test/compile.sh
+COMPILE := env GO_LDFLAGS="$(LDFLAGS)" test/compile.sh
 BIN     := build/bin
 PROGRAMS = ./controller/cmd/csm-controller ./controller/cmd/csm ./agent/cmd/csm-agent
 # The newest Go Cryptographic Module that has a FIPS 140-3 certificate, as the toolchain knows it (docs/guides/fips.md).
@@ -101,11 +103,13 @@ test-images: setup ## build the images on local bases, and run them and deploy/c
 	CSM_TEST_FULL=1 $(TEST) -timeout 60m -count=1 ./test/interop/images
 
 # On a terminal the demonstration stays up until Ctrl-C. STAY=1 and STAY=0 decide that themselves.
-DEMO = $(BIN)/demo -bin $(BIN) $(if $(STAY),-stay=$(STAY))
+STAYING = $(if $(STAY),-stay=$(STAY))
 
-run: ## three regions and a real Cassandra ring: issue, install, hot-reload, prove, rotate, break (STAY=1 keeps them up)
-	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/demo
-	@exec $(DEMO)
+# The demonstration is built first, so that it can start Cassandra while the programs compile.
+run: ## secure a real Cassandra ring under load, and renew a certificate after the leader has died (STAY=1 keeps it up)
+	@test/setup.sh run
+	@$(COMPILE) $(BIN) ./test/cmd/demo
+	@exec $(BIN)/demo -bin $(BIN) $(STAYING) $(COMPILE) $(BIN) $(PROGRAMS)
 
 # Lint vets, so tests do not. A fixed seed keeps random walks from failing an unrelated change; test-full draws new ones.
 TEST  = $(GO) test -vet=off
@@ -118,29 +122,35 @@ HEAVY = $(addprefix ./controller/,cmd/csm/commands fleet/rotation fleet/systemca
 	server/guarantees access/tenant/isolation access/login/logincli apps/bundle/bundleapi keys/keyring pki/ceremony/... \
 	pki/authority/authorityapi pki/issuance/issuanceapi) \
 	./agent/install ./agent/reload ./test/checks/contract/... ./test/harness/clock ./test/harness/rudehsm ./test/cmd/...
-QUICK = $$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./agent/... ./controller/... ./internal/... \
-	./shared/... ./protocol/... ./packaging/... ./test/checks/... ./test/harness/... ./test/faults ./test/model/placement \
-	./test/model/mutants ./test/model/securing ./test/interop/conformance | grep -vxF "$$($(GO) list $(TIMED) $(HEAVY) ./test/checks/alerts)")
+IN_PROCESS = ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./packaging/... ./test/checks/... \
+	./test/harness/... ./test/faults ./test/model/placement ./test/model/mutants ./test/model/securing ./test/interop/conformance
+# make test takes the core: the agent, fleets, issuing, the replicated state, and their libraries. agent/service needs systemd.
+CORE = ./agent/... ./internal/... ./shared/... ./protocol/... ./test/model/securing ./test/checks/documents ./test/checks/layout \
+	$(addprefix ./controller/,fleet/... pki/authority pki/issuance pki/revocation/... platform/consensus/... platform/state/... access/rbac)
+# $(call tested,PATTERNS,EXCEPTIONS) lists packages that have tests.
+tested = $$($(GO) list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1) | grep -vxF "$$($(GO) list -find $(2))")
+QUICK = $(call tested,$(CORE),$(TIMED) $(HEAVY) ./agent/service)
+OTHER = $(call tested,$(IN_PROCESS) $(HEAVY),$(QUICK) $(TIMED) ./test/checks/alerts)
 # The README's trial, which make test runs
 TRIAL = TestThreeCommandsSecureAStockCassandra
 E2E   = ./test/checks/alerts ./test/model ./test/e2e/...
 
-test: ## the quick tests in process, the checks of layout and docs, and the README's trial on a real Cassandra
+test: ## the quick tests of the core, the checks of layout and docs, and the README's trial on a real Cassandra
+	@test/setup.sh run
 	@$(FIXED) test/quick.sh $(TIMES) $(TRIAL) $(QUICK)
 
 .PHONY: test-slow
-test-slow: ## the other tests in process: every command, rotations, real timers, the contract of the releases
+test-slow: ## the other tests in process: side features, every command, rotations, real timers, the contract of the releases
 	@test/setup.sh test
 	@$(GO) run ./test/harness/ring/prepare
-	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(HEAVY) | tee -a $(TIMES)
+	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(OTHER) | tee -a $(TIMES)
 	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(TIMED) | tee -a $(TIMES)
 
 # -p 1 leaves each package the whole machine.
-test-e2e: ## test-slow, the models, the main promises on real programs and components, and the demonstration (root)
+test-e2e: ## test-slow, the models, and the main promises on real programs and components (root)
 	@test/setup.sh e2e
 	@$(MAKE) test-slow
 	$(TEST) -count=1 -timeout 15m -p 1 -skip '^$(TRIAL)$$' $(E2E) | tee -a $(TIMES)
-	$(MAKE) run STAY=0
 
 slowest: ## the ten packages that took longest in the last make test and make test-e2e
 	@awk '$$3 ~ /^[0-9.]+s$$/ { printf "%6.0f s  %s\n", $$3, $$2 }' $(TIMES) | sort -rn | sed -n '1,10s#github.com/[^/]*/csm/##p'
@@ -297,10 +307,7 @@ web-check: $(NODE_MODULES) ## types, linter and unit tests of the web interface,
 
 screenshots: ## write the pictures of the README into docs/images
 	@test/setup.sh e2e
-	CSM_SCREENSHOTS=$(CURDIR)/docs/images $(TEST) -count=1 -run Screenshots ./test/e2e/web
-	mkdir -p build/screenshots
-	CSM_SCREENSHOTS=$(CURDIR)/build/screenshots CSM_TEST_FULL=1 $(TEST) -count=1 -run JourneysOnCassandra/shop ./test/e2e/web
-	cp build/screenshots/secure-done.png docs/images/cluster.png
+	CSM_SCREENSHOTS=$(CURDIR)/docs/images CSM_TEST_FULL=1 $(TEST) -count=1 -timeout 30m -run Screenshots ./test/e2e/web
 
 diagrams: ## draw docs/images/*.svg from their .dot files (needs Graphviz; a test says when they are outdated)
 	for source in docs/images/*.dot; do \
@@ -318,9 +325,14 @@ bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.js
 bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals at once: half an hour or more, into build/bench-full.json
 	@$(BENCH) -out build/bench-full.json -only large-fleet,storm
 
+.PHONY: drill-renewal
+drill-renewal: ## renew a real ring of three under load, past killed agents, spoiled keystores and a lost quorum (STAY=1 keeps it up)
+	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/ringdrill
+	@exec $(BIN)/ringdrill -bin $(BIN) $(STAYING)
+
 drill-rotation: ## replace the root of a real ring of two data centres under load while things break, as a routine and as an emergency (up to 12 minutes each; STORY=emergency, DELAY=20ms between nodes)
-	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/demo
-	@for story in $(or $(STORY),rotation emergency); do $(DEMO) -story $$story -dir build/drill -delay $(or $(DELAY),0) || exit; done
+	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/ringdrill
+	@for story in $(or $(STORY),rotation emergency); do $(BIN)/ringdrill -bin $(BIN) $(STAYING) -story $$story -delay $(or $(DELAY),0) || exit; done
 
 .PHONY: drill-secure drill-migration
 drill-migration: drill-secure

@@ -4,6 +4,11 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+# Compilers that collect no garbage and have one thread each need a fifth less processor time. Most stay far below the limit.
+# A larger machine has too few packages to compile side by side, so there they keep their threads.
+export GOGC=off GOMEMLIMIT=1500MiB
+if cores=$(nproc 2>/dev/null) && ((cores <= 4)); then export GOMAXPROCS=1 GOFLAGS="${GOFLAGS:-} -p=$cores"; fi
+
 say() { printf '%3d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 
 # progress counts the modules and packages that Go names, and passes on all other lines. It reports every ten seconds.
@@ -39,7 +44,8 @@ progress() {
 
 build() { # FOLDER PACKAGE...
   local stale
-  stale=$(go list -deps -f '{{if .Stale}}{{.ImportPath}}{{end}}' "${@:2}" | wc -l)
+  # Go downloads as many modules at once as it has processors.
+  stale=$(GOMAXPROCS=16 go list -deps -f '{{if .Stale}}{{.ImportPath}}{{end}}' "${@:2}" | wc -l)
   echo "to compile: $stale"
 
   if $cassandra; then
@@ -63,8 +69,9 @@ if [ "$1" = --cassandra ]; then
   shift
 fi
 
-say "building the programs, which takes some minutes the first time"
 if $cassandra; then test/setup.sh run; fi
+names=("${@:2}")
+say "building ${names[*]##*/}; the first build takes minutes"
 
 build "$@" 2>&1 | progress
-say "the programs are in $1"
+say "built into $1"

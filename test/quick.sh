@@ -7,7 +7,6 @@ log=$1 trial=$2
 shift 2
 
 echo "testing $# packages, and the README's trial on a real Cassandra"
-test/setup.sh test
 go run ./test/harness/ring/prepare
 
 # A pipeline, because Ctrl-C would not reach a job in the background.

@@ -8,6 +8,14 @@ missing=()
 
 say() { printf '%s\n' "$*" >&2; }
 
+# This comes first, because the bash of macOS cannot parse the rest.
+if [ "$(uname -s)" != Linux ]; then
+  say "The demonstration and the tests need Linux, and this is $(uname -s). Run them in a Linux virtual machine."
+  say "The command csm works here. It examines a cluster, and manages controllers that run elsewhere:"
+  say "  go run ./controller/cmd/csm examine HOST"
+  exit 1
+fi
+
 if ! command -v go >/dev/null 2>&1; then
   say "Go $need_go or newer is missing. Install it from your distribution's backports or from go.dev/dl, then run this again."
   exit 1
@@ -20,7 +28,7 @@ fi
 
 java_home() {
   local d
-  for d in "${JAVA_HOME:-}" /usr/lib/jvm/java-17-openjdk-* /usr/lib/jvm/*17*; do
+  for d in "${JAVA_HOME:-}" /usr/lib/jvm/java-17-openjdk-* /usr/lib/jvm/*17* "$(dirname "$(readlink -f "$(command -v java)")")/.."; do
     [ -n "$d" ] && [ -x "$d/bin/java" ] && [ -x "$d/bin/keytool" ] && "$d/bin/java" -version 2>&1 | grep -q '"17\.' && { echo "$d"; return; }
   done
   return 1
@@ -30,6 +38,8 @@ command -v mvn >/dev/null 2>&1 || missing+=(maven)
 
 # need PROGRAM PACKAGE
 need() { command -v "$1" >/dev/null 2>&1 || missing+=("$2"); }
+
+need openssl openssl
 
 # Each tier also needs what the ones below it need.
 case "${1:-full}" in
@@ -73,7 +83,6 @@ e2e)
   ;&
 test)
   need strace strace
-  need openssl openssl
   need systemd-analyze systemd
   need git git
   need pdftotext poppler-utils
@@ -85,7 +94,7 @@ test)
   [ -e /usr/lib/softhsm/libsofthsm2.so ] || missing+=(softhsm2)
   ;;
 kubernetes)
-  for program in podman runc debootstrap conntrack openssl python3; do need $program $program; done
+  for program in podman runc debootstrap conntrack python3; do need $program $program; done
   need ip iproute2
   need nft nftables
   [ -x /usr/lib/podman/netavark ] || missing+=(netavark iptables)
@@ -103,8 +112,22 @@ esac
 
 [ ${#missing[@]} -eq 0 ] && exit 0
 
+if ! command -v apt-get >/dev/null 2>&1; then
+  say "Missing, by Debian's names: ${missing[*]}. Install them with your package manager, then run this again."
+  exit 1
+fi
+
+# Debian 13 has only later JDKs, on which Cassandra 5.0 does not run.
+check_jdk_is_offered() {
+  if ! java_home >/dev/null && apt-cache show default-jdk-headless &>/dev/null && ! apt-cache show openjdk-17-jdk-headless 2>/dev/null | grep Version >/dev/null; then
+    say "Cassandra needs a JDK 17, and this distribution has none. Unpack one, such as Eclipse Temurin 17, and name it in JAVA_HOME."
+    exit 1
+  fi
+}
+check_jdk_is_offered
+
 cmd="apt-get install -y --no-install-recommends ${missing[*]}"
-if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null 2>&1; then
+if [ "$(id -u)" -ne 0 ]; then
   say "Missing: ${missing[*]}. Install with:"
   say "  sudo apt-get update && sudo $cmd"
   exit 1
@@ -112,4 +135,5 @@ fi
 say "Installing ${missing[*]} ..."
 export DEBIAN_FRONTEND=noninteractive
 apt-get update -qq
+check_jdk_is_offered
 $cmd >&2

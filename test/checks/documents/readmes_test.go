@@ -1,10 +1,11 @@
 package documents
 
 import (
+	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -16,11 +17,23 @@ var (
 )
 
 func TestAReadmeListsOnlyFilesThatExist(t *testing.T) {
-	readmes, err := exec.Command("git", "ls-files", ":/*README.md").Output()
+	var readmes []string
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && slices.Contains([]string{".git", "build", "node_modules"}, entry.Name()):
+			return fs.SkipDir
+		case entry.Name() == "README.md":
+			readmes = append(readmes, path)
+		}
+		return nil
+	})
 	if err != nil || len(readmes) == 0 {
 		t.Fatalf("found no README: %v", err)
 	}
-	for readme := range strings.FieldsSeq(string(readmes)) {
+
+	for _, readme := range readmes {
 		text, err := os.ReadFile(readme)
 		if err != nil {
 			t.Fatal(err)

@@ -5,7 +5,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
 	"net"
 	"os"
@@ -52,10 +51,9 @@ func (d *drill) checkRing(ctx context.Context) error {
 	refused := func(c *gocql.ClusterConfig) bool { return plainring.Connects(c) != nil }
 	d.check(len(d.Restarts()) == 10, "each node restarted three times, and n3 once more for the middlebox")
 	d.check(d.Ring.WaitUp(ctx) == nil, "every node sees every node up")
-	d.check(refused(d.Login(nil, "shop", d.passwords["shop"])), "a plaintext client is refused")
-	d.check(refused(d.Login(&tls.Config{RootCAs: d.tls.RootCAs}, "shop", d.passwords["shop"])), "a client without a certificate is refused")
-	d.check(refused(d.Driver(d.tls)), "a client without a login is refused")
-	d.check(refused(d.Login(d.tls, "cassandra", "cassandra")), "the default password is refused")
+	for _, stranger := range d.Strangers(d.tls, "shop", d.passwords["shop"]) {
+		d.check(refused(stranger.Driver), "%s is refused", stranger.Name)
+	}
 	d.check(plainring.Exec(d.as("admin"), `CREATE ROLE second WITH SUPERUSER = true`) == nil, "the saved password is a superuser's")
 	d.check(!refused(d.as("shop")) && plainring.Exec(d.as("shop"), `DELETE FROM system_auth.roles WHERE role = 'second'`) != nil,
 		"the application connects, and cannot change roles")

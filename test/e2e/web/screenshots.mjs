@@ -22,8 +22,6 @@ try {
     dark: await logIn(ada, { viewport: { ...desktop.viewport, height: 1180 }, colorScheme: 'dark' }),
     phone: await logIn(ada, phone),
   }
-  await pages.light.getByRole('list', { name: 'by week of expiry' }).waitFor()
-  await save(pages.light, 'overview')
 
   await visit(pages.dark, `/${tenant}/clusters/prod`)
   const dialog = await act(

@@ -25,7 +25,7 @@ type Script struct {
 	Args []string
 	// Env is added to the environment.
 	Env []string
-	// Plane is the system under test. The browser uses its first controller.
+	// Plane is the system under test. The browser uses its first controller. If it is nil, Env must have CSM_ADDRESS.
 	Plane *controllers.Plane
 }
 
@@ -38,11 +38,14 @@ func (s Script) Run(ctx context.Context) ([]byte, error) {
 	if err := s.install(ctx); err != nil {
 		return nil, err
 	}
-	harness := httptest.NewServer(s.harness())
-	defer harness.Close()
 	node := exec.CommandContext(ctx, "node", s.Args...)
 	node.Dir = s.Dir
-	node.Env = append(os.Environ(), "CSM_ADDRESS="+s.Plane.Controllers[0].Address(9640), "CSM_HARNESS="+harness.URL)
+	node.Env = os.Environ()
+	if s.Plane != nil {
+		harness := httptest.NewServer(s.harness())
+		defer harness.Close()
+		node.Env = append(node.Env, "CSM_ADDRESS="+s.Plane.Controllers[0].Address(9640), "CSM_HARNESS="+harness.URL)
+	}
 	node.Env = append(node.Env, s.Env...)
 	// On SIGTERM Playwright closes its browser, which SIGKILL would leave behind.
 	node.Cancel = func() error { return node.Process.Signal(syscall.SIGTERM) }

@@ -1,9 +1,19 @@
 // Package gobuild lets tests build programs as the Makefile does, so that all share one build cache.
 package gobuild
 
-import "os"
+import (
+	_ "embed"
+	"os"
+	"strings"
+)
+
+// flags turn inlining off, which shortens a build. The standard library, SQLite and cryptography keep it, because they
+// would run several times slower. The linker drops DWARF, so the compiler need not write it.
+//
+//go:embed flags.txt
+var flags string
 
 // Env returns the environment for the go command.
 func Env() []string {
-	return append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath -gcflags=all=-dwarf=false", "GOGC=400")
+	return append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS="+strings.Join(strings.Fields(flags), " "), "GOGC=400")
 }

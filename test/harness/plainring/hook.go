@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/jmx"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
@@ -73,7 +74,7 @@ func (s *System) serveHook(ctx context.Context, a *controllers.Agent) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan struct{})
-	s.stop = append(s.stop, func() {
+	s.onClose(func() {
 		cancel()
 		pipes[0].Close()
 		<-ended
@@ -92,11 +93,23 @@ func (s *System) serveHook(ctx context.Context, a *controllers.Agent) error {
 	return nil
 }
 
+// drain starts no JVM for nodetool unless JMX needs a login.
+func drain(ctx context.Context, n *ring.Node) error {
+	conn, err := jmx.Dial(ctx, "127.0.0.1", uint16(n.JMX), nil)
+	if err != nil {
+		_, err = n.RunNodetool(ctx, "drain")
+		return err
+	}
+	defer conn.Close()
+
+	return conn.Invoke(ctx, "org.apache.cassandra.db:type=StorageService", "drain")
+}
+
 // Restart drains a node, starts it again and waits until it takes clients.
 func (s *System) Restart(ctx context.Context, n *ring.Node) error {
 	r := Restart{Node: n.Name, Began: time.Now()}
 	if n.Running() {
-		if _, err := n.RunNodetool(ctx, "drain"); err != nil {
+		if err := drain(ctx, n); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package plainring runs a real plaintext ring with its agents and controllers, ready for a migration. The drill, the
+// Package plainring runs a real plaintext ring with its agents and controllers, ready for a migration. The demonstration, the drills, the
 // benchmark and the full tests share it.
 package plainring
 
@@ -21,6 +21,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
@@ -37,12 +39,15 @@ type Options struct {
 	Release            ring.Release
 	Nodes, Controllers int
 	Passwords          bool
-	// Datacenters are as in ring.Options.
+	// Seeds and Datacenters are as in ring.Options.
+	Seeds       int
 	Datacenters []string
 	// Edit changes each cassandra.yaml before the first start. It may be nil.
 	Edit *strings.Replacer
 	// Env gives each node a cassandra-env.sh.
 	Env bool
+	// JVM are further options of each Cassandra.
+	JVM []string
 	// Relayed puts a Relay before the internode port of the last node.
 	Relayed bool
 	// Local are the keys of each instance in agent.yaml. Empty means manage_yaml and the hook.
@@ -57,6 +62,8 @@ type Options struct {
 	Equip func(*ring.Node)
 	// Config is added to each controller.yaml.
 	Config string
+	// Build, if it is set, makes the programs while Cassandra starts.
+	Build func(context.Context) error
 	// Say prints progress.
 	Say func(string)
 }
@@ -103,7 +110,7 @@ func (s *System) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.stop = append(s.stop, hosts.Release)
+	s.onClose(hosts.Release)
 	for i := range s.Spares {
 		s.Unused = append(s.Unused, hosts.Host(s.Nodes+s.Controllers+2+i))
 	}
@@ -111,10 +118,18 @@ func (s *System) start(ctx context.Context) error {
 }
 
 func (s *System) startOn(ctx context.Context, hosts *process.Range) error {
-	for _, step := range []func(context.Context, *process.Range) error{s.startRing, s.startControllers, s.createCluster, s.startAgents} {
-		if err := step(ctx, hosts); err != nil {
-			return err
-		}
+	both, starting := errgroup.WithContext(ctx)
+	both.Go(func() error { return s.startRing(starting, hosts) })
+	both.Go(func() error { return s.startControllers(starting, hosts) })
+	if err := both.Wait(); err != nil {
+		return err
+	}
+
+	if err := s.createCluster(ctx); err != nil {
+		return err
+	}
+	if err := s.startAgents(ctx); err != nil {
+		return err
 	}
 
 	ready := []string{"migration", "plan"}
@@ -125,6 +140,12 @@ func (s *System) startOn(ctx context.Context, hosts *process.Range) error {
 		_, err := s.CSM(ctx, ready...)
 		return err
 	})
+}
+
+func (s *System) onClose(stop func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stop = append(s.stop, stop)
 }
 
 // Close stops all that Start started.
@@ -140,15 +161,16 @@ func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
 		return err
 	}
 	o := ring.Options{Dir: filepath.Join(s.Dir, "ring"), Cluster: "shop", Plaintext: s.Equip == nil, Passwords: s.Passwords,
-		Datacenters: s.Datacenters}
+		Datacenters: s.Datacenters, Seeds: s.Seeds}
 	for n := range s.Nodes {
 		o.Addresses = append(o.Addresses, hosts.Host(n+1))
 	}
 	if s.Ring, err = ring.New(dist, o); err != nil {
 		return err
 	}
-	s.stop = append(s.stop, s.Ring.Kill)
+	s.onClose(s.Ring.Kill)
 	for _, n := range s.Ring.Nodes {
+		n.JVM = append(n.JVM, s.JVM...)
 		if s.Equip != nil {
 			s.Equip(n)
 		}
@@ -169,7 +191,7 @@ func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
 		if s.Relay, err = newRelay(s.Ring.Nodes[s.Nodes-1], hosts.Host(s.Nodes+1)); err != nil {
 			return err
 		}
-		s.stop = append(s.stop, s.Relay.close)
+		s.onClose(s.Relay.close)
 		go s.Relay.openWhenListening(ctx)
 	}
 	if s.HostNames {
@@ -187,21 +209,26 @@ func (s *System) startControllers(ctx context.Context, hosts *process.Range) (er
 	if s.Plane != nil {
 		return nil
 	}
+	if s.Build != nil {
+		if err := s.Build(ctx); err != nil {
+			return err
+		}
+	}
 
 	o := controllers.Options{Dir: filepath.Join(s.Dir, "controllers"), Bin: s.Bin, Root: "lab",
 		Extra:   fmt.Sprintf("backup: {to: %q}\n", "file://"+filepath.Join(s.Dir, "backups")) + s.Config,
 		Regions: []string{"eu", "us", "ap"}[:s.Controllers], Host: func(n int) netip.Addr { return hosts.Host(s.Nodes + 1 + n) }}
 	if s.Plane, err = controllers.Start(ctx, o); s.Plane != nil {
-		s.stop = append(s.stop, s.Plane.Stop)
+		s.onClose(s.Plane.Stop)
 	}
 	return err
 }
 
-func (s *System) createCluster(ctx context.Context, _ *process.Range) error {
+func (s *System) createCluster(ctx context.Context) error {
 	return s.Plane.API.Do(ctx, http.MethodPost, filepath.Dir(cluster), map[string]any{"id": "shop", "authority": "root", "cassandraName": "shop"}, nil)
 }
 
-func (s *System) startAgents(ctx context.Context, _ *process.Range) error {
+func (s *System) startAgents(ctx context.Context) error {
 	for _, n := range s.Ring.Nodes {
 		a := controllers.NewAgent(filepath.Join(s.Dir, "agent-"+n.Name), s.Bin, n)
 		a.Plain, a.Local = true, cmp.Or(s.Local, "manage_yaml: true\n    hooks: {restart: restart-cassandra, timeout: 5m}")
@@ -224,7 +251,8 @@ func (s *System) startAgents(ctx context.Context, _ *process.Range) error {
 		if err := a.Start(); err != nil {
 			return err
 		}
-		s.Agents, s.stop = append(s.Agents, a), append(s.stop, func() { a.Process.Kill() })
+		s.Agents = append(s.Agents, a)
+		s.onClose(func() { a.Process.Kill() })
 	}
 	return nil
 }

@@ -70,6 +70,22 @@ func (s *System) Login(config *tls.Config, role, password string) *gocql.Cluster
 	return c
 }
 
+// A Stranger is a client that a secured ring must refuse.
+type Stranger struct {
+	Name   string
+	Driver *gocql.ClusterConfig
+}
+
+// Strangers returns clients that each lack one thing of a working login.
+func (s *System) Strangers(config *tls.Config, role, password string) []Stranger {
+	return []Stranger{
+		{"a plaintext client", s.Login(nil, role, password)},
+		{"a client without a certificate", s.Login(&tls.Config{RootCAs: config.RootCAs}, role, password)},
+		{"a client without a login", s.Driver(config)},
+		{"a client with Cassandra's default password", s.Login(config, "cassandra", "cassandra")},
+	}
+}
+
 // Exec runs statements in a new session.
 func Exec(c *gocql.ClusterConfig, statements ...string) error {
 	session, err := c.CreateSession()

@@ -49,6 +49,8 @@ type Options struct {
 	Datacenters []string
 	// Formats are the store formats of the nodes, again from the first one when there are more nodes; empty means the package's.
 	Formats []string
+	// Seeds is how many of the first nodes are seeds; 0 means one. An only seed waits five seconds at each restart.
+	Seeds int
 	// Passwords asks CQL clients for a login (PasswordAuthenticator) and for grants (CassandraAuthorizer). The first login is
 	// cassandra with password cassandra.
 	Passwords bool
@@ -169,7 +171,7 @@ func (r *Ring) write(n *Node, token string) error {
 	}
 	err := render("cassandra.yaml.tmpl", n.Config, map[string]any{
 		"Cluster": r.Cluster, "Token": token, "Address": n.Address, "StoragePort": StoragePort, "NativePort": NativePort,
-		"Seed":     netip.AddrPortFrom(r.Addresses[0], StoragePort),
+		"Seeds":    r.seeds(),
 		"Before40": r.dist.Release.Version < "4", "Before41": r.dist.Release.Version < "4.1",
 		"Passwords": r.Passwords, "PlaintextClients": r.PlaintextClients, "Plaintext": r.Plaintext,
 		"Format": n.Format, "DiskAccessMode": !strings.HasPrefix(r.dist.Release.Version, "4."), "Keystore": n.Keystore,
@@ -184,8 +186,23 @@ func (r *Ring) write(n *Node, token string) error {
 	return r.dist.writeNodetool(n)
 }
 
+func (r *Ring) seeds() string {
+	var seeds []string
+	for _, address := range r.Addresses[:max(r.Seeds, 1)] {
+		if r.dist.Release.Version < "4" {
+			seeds = append(seeds, address.String())
+		} else {
+			seeds = append(seeds, netip.AddrPortFrom(address, StoragePort).String())
+		}
+	}
+	return strings.Join(seeds, ",")
+}
+
 // ShortDelay is an option of the JVM that lets a ring settle within seconds.
 const ShortDelay = "-Dcassandra.ring_delay_ms=5000"
+
+// QuickRestarts are options of the JVM that shorten pauses which Cassandra makes for large rings.
+var QuickRestarts = []string{"-Dcassandra.shutdown_announce_in_ms=200", "-Dcassandra.superuser_setup_delay_ms=0"}
 
 // Start starts all nodes and waits until each one takes clients.
 func (r *Ring) Start(ctx context.Context) error {
