@@ -105,10 +105,10 @@ test-images: setup ## build the images on local bases, and run them and deploy/c
 # On a terminal the demonstration stays up until Ctrl-C. STAY=1 and STAY=0 decide that themselves.
 STAYING = $(if $(STAY),-stay=$(STAY))
 
-# The demonstration is built first, so that it can start Cassandra while the programs compile.
+# The demonstration is built first, so that it can start Cassandra while the programs compile. Their modules are downloaded meanwhile.
 run: ## secure a real Cassandra ring under load, and renew a certificate after the leader has died (STAY=1 keeps it up)
 	@test/setup.sh run
-	@$(COMPILE) $(BIN) ./test/cmd/demo
+	@GOMAXPROCS=16 $(GO) list -deps $(PROGRAMS) &>/dev/null & $(COMPILE) $(BIN) ./test/cmd/demo
 	@exec $(BIN)/demo -bin $(BIN) $(STAYING) $(COMPILE) $(BIN) $(PROGRAMS)
 
 # Lint vets, so tests do not. A fixed seed keeps random walks from failing an unrelated change; test-full draws new ones.
@@ -116,26 +116,24 @@ TEST  = $(GO) test -vet=off
 FIXED = RAPID_SEED=$${RAPID_SEED:-1}
 # The tiers are described in CONTRIBUTING.md. Each of them appends its times to this file.
 TIMES = build/test-times.log
-# Tests in process that test-slow runs. TIMED wait on real timers. HEAVY take longest to compile, link and run.
+# test-slow runs all of IN_PROCESS but CORE. TIMED wait on real timers, and go last.
 TIMED = ./agent/agenttest ./controller/platform/consensus ./controller/keys/hsm ./controller/keys/vault
-HEAVY = $(addprefix ./controller/,cmd/csm/commands fleet/rotation fleet/systemca fleet/migration fleet/push server server/requests \
-	server/guarantees access/tenant/isolation access/login/logincli apps/bundle/bundleapi keys/keyring pki/ceremony/... \
-	pki/authority/authorityapi pki/issuance/issuanceapi) \
-	./agent/install ./agent/reload ./test/checks/contract/... ./test/harness/clock ./test/harness/rudehsm ./test/cmd/...
 IN_PROCESS = ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./packaging/... ./test/checks/... \
-	./test/harness/... ./test/faults ./test/model/placement ./test/model/mutants ./test/model/securing ./test/interop/conformance
-# make test takes the core: the agent, fleets, issuing, the replicated state, and their libraries. agent/service needs systemd.
-CORE = ./agent/... ./internal/... ./shared/... ./protocol/... ./test/model/securing ./test/checks/documents ./test/checks/layout \
-	$(addprefix ./controller/,fleet/... pki/authority pki/issuance pki/revocation/... platform/consensus/... platform/state/... access/rbac)
-# $(call tested,PATTERNS,EXCEPTIONS) lists packages that have tests.
-tested = $$($(GO) list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1) | grep -vxF "$$($(GO) list -find $(2))")
-QUICK = $(call tested,$(CORE),$(TIMED) $(HEAVY) ./agent/service)
-OTHER = $(call tested,$(IN_PROCESS) $(HEAVY),$(QUICK) $(TIMED) ./test/checks/alerts)
+	./test/cmd/... ./test/harness/... ./test/faults ./test/model/placement ./test/model/mutants ./test/model/securing ./test/interop/conformance
+# make test takes the core: what a certificate passes from its CA to Cassandra's ports, securing, and the replicated state.
+CORE = $(addprefix ./agent/,cassandra/... connection guard join links node/... probe relaunch restart selfcheck setup state survey yamledit) \
+	$(addprefix ./controller/fleet/,. agentapi migration/canary move protection ring rollout rotation/phases) \
+	$(addprefix ./controller/,pki/authority pki/issuance pki/revocation platform/consensus/wal platform/state access/rbac) \
+	$(addprefix ./shared/,algorithm atomicfile certificate identity keystore tlschange validation) \
+	./internal/cql ./internal/jmx ./internal/probe ./test/model/securing ./test/checks/documents
+TESTED = $(GO) list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}'
+QUICK  = $$($(TESTED) $(CORE))
+OTHER  = $$($(TESTED) $(IN_PROCESS) | grep -vxF "$$($(TESTED) $(CORE) $(TIMED) ./test/checks/alerts)")
 # The README's trial, which make test runs
 TRIAL = TestThreeCommandsSecureAStockCassandra
 E2E   = ./test/checks/alerts ./test/model ./test/e2e/...
 
-test: ## the quick tests of the core, the checks of layout and docs, and the README's trial on a real Cassandra
+test: ## the quick tests of the core, the checks of the docs, and the README's trial on a real Cassandra
 	@test/setup.sh run
 	@$(FIXED) test/quick.sh $(TIMES) $(TRIAL) $(QUICK)
 

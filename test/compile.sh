@@ -3,11 +3,7 @@
 # With --cassandra it fetches Cassandra meanwhile. GO_LDFLAGS has the linker's flags.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-
-# Compilers that collect no garbage and have one thread each need a fifth less processor time. Most stay far below the limit.
-# A larger machine has too few packages to compile side by side, so there they keep their threads.
-export GOGC=off GOMEMLIMIT=1500MiB
-if cores=$(nproc 2>/dev/null) && ((cores <= 4)); then export GOMAXPROCS=1 GOFLAGS="${GOFLAGS:-} -p=$cores"; fi
+. test/compilers.env
 
 say() { printf '%3d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 

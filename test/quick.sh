@@ -9,11 +9,16 @@ shift 2
 echo "testing $# packages, and the README's trial on a real Cassandra"
 go run ./test/harness/ring/prepare
 
+# The tests themselves run with all threads, and collect their garbage.
+in_process() {
+  . test/compilers.env
+  go test -vet=off -short -timeout 15m -p 3 -exec 'env -u GOMAXPROCS -u GOMEMLIMIT GOGC=400' "$@"
+}
+
 # A pipeline, because Ctrl-C would not reach a job in the background.
 status=0
 {
-  go test -vet=off -count=1 -timeout 15m -run "^$trial\$" ./test/e2e/firstday >&3 |
-    GOGC=400 go test -vet=off -short -timeout 15m -p 3 "$@"
+  go test -vet=off -count=1 -timeout 15m -run "^$trial\$" ./test/e2e/firstday >&3 | in_process "$@"
 } 3>&1 | tee "$log" || status=$?
 
 passed=$(grep -c '^ok ' "$log" || true)

@@ -18,7 +18,7 @@ var (
 
 func TestAReadmeListsOnlyFilesThatExist(t *testing.T) {
 	var readmes []string
-	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir("../../..", func(path string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err

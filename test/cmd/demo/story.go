@@ -129,6 +129,9 @@ func (d *demo) renewWithoutLeader(ctx context.Context) error {
 		return err
 	}
 
+	if err := d.Plane.Ready(ctx); err != nil {
+		return err
+	}
 	leader, err := d.Plane.Leader(ctx)
 	if err != nil {
 		return err

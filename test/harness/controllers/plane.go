@@ -133,6 +133,14 @@ func (p *Plane) Found(ctx context.Context) error {
 
 // Complete lets the other controllers in and waits until every one votes.
 func (p *Plane) Complete(ctx context.Context) error {
+	if err := p.AdmitOthers(ctx); err != nil {
+		return err
+	}
+	return p.Ready(ctx)
+}
+
+// AdmitOthers lets the other controllers in. They get their votes about ten seconds later.
+func (p *Plane) AdmitOthers(ctx context.Context) error {
 	for i, c := range p.Controllers[1:] {
 		// SoftHSM rewrites a token's file at each login, and a process that starts meanwhile finds no token.
 		if strings.Contains(p.Extra, "hsm:") {
@@ -145,7 +153,7 @@ func (p *Plane) Complete(ctx context.Context) error {
 			return fmt.Errorf("letting %s in: %w", c.Name, err)
 		}
 	}
-	return p.Ready(ctx)
+	return nil
 }
 
 func newController(o Options, n int) (*Controller, error) {

@@ -84,7 +84,7 @@ type System struct {
 	failing  string
 }
 
-// Start starts everything, and waits until a migration or an adoption could begin.
+// Start starts everything, and waits until a migration or an adoption could begin. Plane.Ready waits until all controllers vote.
 func Start(ctx context.Context, o Options) (*System, error) {
 	s := &System{Options: o}
 	if err := s.start(ctx); err != nil {
@@ -218,10 +218,15 @@ func (s *System) startControllers(ctx context.Context, hosts *process.Range) (er
 	o := controllers.Options{Dir: filepath.Join(s.Dir, "controllers"), Bin: s.Bin, Root: "lab",
 		Extra:   fmt.Sprintf("backup: {to: %q}\n", "file://"+filepath.Join(s.Dir, "backups")) + s.Config,
 		Regions: []string{"eu", "us", "ap"}[:s.Controllers], Host: func(n int) netip.Addr { return hosts.Host(s.Nodes + 1 + n) }}
-	if s.Plane, err = controllers.Start(ctx, o); s.Plane != nil {
-		s.onClose(s.Plane.Stop)
+	if s.Plane, err = controllers.New(o); err != nil {
+		return err
 	}
-	return err
+	s.onClose(s.Plane.Stop)
+
+	if err := s.Plane.Found(ctx); err != nil {
+		return err
+	}
+	return s.Plane.AdmitOthers(ctx)
 }
 
 func (s *System) createCluster(ctx context.Context) error {

@@ -85,7 +85,8 @@ func (d *Distribution) download(ctx context.Context) error {
 	}
 	c := exec.CommandContext(ctx, d.Maven, "-B", "-q", "-f", pom,
 		"org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory="+lib)
-	c.Env = append(os.Environ(), "JAVA_HOME="+filepath.Dir(filepath.Dir(d.Java)))
+	c.Env = append(os.Environ(), "JAVA_HOME="+filepath.Dir(filepath.Dir(d.Java)),
+		"MAVEN_OPTS=-XX:TieredStopAtLevel=1 "+os.Getenv("MAVEN_OPTS")) // too short a run for the optimising compiler
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("fetch Cassandra %s through Maven (is the network, or a mirror in ~/.m2/settings.xml, there?): %w\n%s",
 			d.Release.Version, err, tail(string(out), 10))
