@@ -2,6 +2,7 @@ package agenttest
 
 import (
 	"context"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -13,13 +14,19 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 )
 
-// useUpReloads takes all reloads of this hour from the host's agent.
+// useUpReloads takes all reloads of this hour from the host's agent, and those of all coming generations.
 func (h *host) useUpReloads() {
 	h.t.Helper()
 	path := filepath.Join(h.conf.StateDir, h.conf.Cassandra[0].StateName(), "reloads.json")
 	budget := reload.NewBudget(path, clockwork.NewRealClock())
 	for range reload.BudgetReloads {
 		must(h.t, budget.Take())
+	}
+
+	records, err := filepath.Glob(filepath.Join(filepath.Dir(path), "*", "*", "record.json"))
+	must(h.t, err)
+	for _, record := range records {
+		must(h.t, os.WriteFile(filepath.Join(filepath.Dir(record), "planned.json"), []byte(`{"generation": 1000000000}`), 0o600))
 	}
 }
 

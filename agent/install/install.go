@@ -14,7 +14,6 @@ import (
 	"crypto/x509"
 	"log/slog"
 	"net/netip"
-	"os"
 	"sync"
 	"time"
 
@@ -26,7 +25,6 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // Defaults.
@@ -218,32 +216,4 @@ func orElse(d, otherwise time.Duration) time.Duration {
 		return otherwise
 	}
 	return d
-}
-
-func (i *Installer) budget(site Site) *reload.Budget {
-	if site.Store.PeerTrust() != tlschange.NoPeerCA {
-		return i.o.PeerBudget
-	}
-	return i.o.Budget
-}
-
-func (t *transaction) budget() *reload.Budget { return t.i.budget(t.site) }
-
-// CheckBudget fails if a change of the store would need a reload and none is left. It lets the caller refuse a move before it asks for
-// a certificate that could not be installed.
-func (i *Installer) CheckBudget(ctx context.Context, site Site) error {
-	budget := i.budget(site)
-	if budget == nil {
-		return nil
-	}
-	refusal := budget.Check()
-	if refusal == nil {
-		return nil
-	}
-
-	// Neither a stopped Cassandra nor a first keystore is reloaded.
-	if _, err := os.Stat(site.Store.KeystorePath); err != nil || i.detect(ctx, site).Down() {
-		return nil //nolint:nilerr // the transaction names what is wrong with the file
-	}
-	return refusal
 }

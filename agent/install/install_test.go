@@ -413,21 +413,31 @@ func TestReleaseAdoptsWhatAnotherToolWroteAndNeverFightsIt(t *testing.T) {
 	}
 }
 
-func TestReloadsAreLimitedAndRefusedBeforeAnythingIsWritten(t *testing.T) {
+func TestTheBudgetStopsALoopButNoPlannedWork(t *testing.T) {
 	w := running(t, keystore.PEM)
 	budget := reload.NewBudget(filepath.Join(t.TempDir(), "budget.json"), w.clock)
 	w.opts = append(w.opts, func(o *install.Options) { o.Budget = budget })
-	for g := uint64(2); g < 2+reload.BudgetReloads; g++ {
-		if o, err := w.installer().Run(context.Background(), w.plan(g)); err != nil {
+	for range 2 + reload.BudgetReloads {
+		if o, err := w.installer().Run(context.Background(), w.plan(2)); err != nil {
 			t.Fatalf("%v %v", o.Result, err)
 		}
 	}
 	before := w.keystoreSum()
-	if o, err := w.installer().Run(context.Background(), w.plan(99)); o.Result != refused ||
+	if o, err := w.installer().Run(context.Background(), w.plan(2)); o.Result != refused ||
 		!fault.HasReason(err, "reload-budget") || fault.From(err).RetryAfter <= 0 || w.keystoreSum() != before {
 		t.Errorf("%v %v", o.Result, err)
 	}
 	w.clean()
+
+	for generation := uint64(3); generation < 4+reload.BudgetReloads; generation++ {
+		plan := w.plan(generation)
+		if err := w.installer().CheckBudget(t.Context(), plan); err != nil {
+			t.Fatalf("generation %d: got %v, want a reload of its own", generation, err)
+		}
+		if _, err := w.installer().Run(t.Context(), plan); err != nil {
+			t.Fatalf("generation %d: got %v, want it installed", generation, err)
+		}
+	}
 }
 
 func TestOldGenerationsAreKept(t *testing.T) {

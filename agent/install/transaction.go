@@ -378,7 +378,7 @@ func (t *transaction) writeJournal(context.Context) error {
 		return err
 	}
 	if t.running && t.old.keystore.Exists && t.budget() != nil {
-		return t.budget().Take()
+		return t.takeReload()
 	}
 	return nil
 }

@@ -314,7 +314,7 @@ func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTar
 		copy(p.GiveBack[:], t.KeptSha256)
 		return p, nil
 	}
-	if err := n.installer.CheckBudget(ctx, p.Site); err != nil {
+	if err := n.installer.CheckBudget(ctx, p); err != nil {
 		return p, err
 	}
 	if servedSum(t) != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// A node may reload BudgetReloads times per BudgetWindow. Rollbacks do not count.
+// A node may reload BudgetReloads times per BudgetWindow. Rollbacks do not count, and planned work brings its own reloads.
 const (
 	BudgetReloads = 6
 	BudgetWindow  = time.Hour

@@ -140,7 +140,7 @@ func roots(ctx context.Context, p *controllers.Plane, authorities ...string) (al
 	return all, nil
 }
 
-// renewals are two for each node: an agent reloads its Cassandra six times in an hour at most, and the rest of this needs four.
+// renewals are two for each node.
 func (l *live) renewals(ctx context.Context) error {
 	took, err := l.site.renewed(ctx, 2)
 	if err != nil {

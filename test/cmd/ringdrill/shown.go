@@ -2,8 +2,7 @@
 
 package main
 
-// scenarios are what must not happen, each tried for real. Their order spreads the reloads over the nodes: an agent
-// reloads its Cassandra at most 6 times an hour.
+// scenarios are what must not happen, each tried for real.
 var scenarios = []scenario{
 	{"token", "a join token that was used admits no second host", usedToken},
 	{"names", "a certificate with a wrong address comes back: refused before writing", wrongNames},

@@ -359,11 +359,6 @@ func (s *story) addNode() {
 
 func (s *story) renew() {
 	h := s.cluster.Hosts[0]
-	if s.cluster.CompanyTLS {
-		// An agent reloads six times an hour, and the adoption and the rotation take those of the first nodes.
-		h = s.cluster.Hosts[len(s.cluster.Hosts)-1]
-	}
-
 	before, err := s.served(h)
 	s.must(err)
 

@@ -88,10 +88,9 @@ func joined(s site) {
 	s.until("journalctl -u cassandra -o cat", has("Starting listening for CQL clients"))
 }
 
-// renew has the node take a new certificate. A node is reloaded six times an hour at most: the steps before are forgotten.
+// renew has the node take a new certificate.
 func (s site) renew() string {
 	s.t.Helper()
-	s.do("rm -f /var/lib/csm-agent/cassandra/reloads.json")
 	s.do("csm node renew n1 --wait --timeout 100s")
 	return s.settle()
 }

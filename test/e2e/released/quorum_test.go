@@ -82,7 +82,7 @@ func (m *mixed) works() {
 	for _, c := range m.Controllers {
 		m.signs(c, "next")
 	}
-	// Not n00031: it is the canary of each stage's rollout, and an agent reloads only six times an hour.
+	// Not n00031: it is the canary of each stage's rollout, and an agent of an earlier release reloads only six times an hour.
 	m.csm("node", "renew", "fresh/n00032", "--wait", "--timeout", "2m", "--reason", "in between")
 	m.changes()
 	m.csm("status", "--verify")

@@ -212,14 +212,14 @@ func (e *deployment) storeContested(t *testing.T) {
 	e.settled()
 }
 
-// setReloads makes each node count so many reloads in the last hour.
-func (e *deployment) setReloads(count int) {
+// useUpReloads leaves no node a reload of its hourly budget.
+func (e *deployment) useUpReloads() {
 	e.t.Helper()
-	times := must[[]byte](e.t)(json.Marshal(slices.Repeat([]time.Time{time.Now()}, count)))
+	times := must[[]byte](e.t)(json.Marshal(slices.Repeat([]time.Time{time.Now()}, reload.BudgetReloads)))
 
 	for _, a := range e.agents {
-		for _, counter := range must[[]string](e.t)(filepath.Glob(filepath.Join(a.State, "*", "reloads.json"))) {
-			e.must(os.WriteFile(counter, times, 0o600))
+		for _, status := range must[[]string](e.t)(filepath.Glob(filepath.Join(a.State, "*", "status.json"))) {
+			e.must(os.WriteFile(filepath.Join(filepath.Dir(status), "reloads.json"), times, 0o600))
 		}
 	}
 }
@@ -232,12 +232,11 @@ func (e *deployment) caCompromised(t *testing.T) {
 			e.run(a)
 		}
 	}
-	e.setReloads(0) // the earlier runbooks use five or six, as their steps happen to overlap
 	for _, a := range e.agents {
 		e.expect("csm node renew prod-eu/"+a.Node.Name+" --wait --timeout 10m", 0)
 	}
 	e.settled()
-	e.setReloads(reload.BudgetReloads)
+	e.useUpReloads() // an emergency must not wait for them
 	e.expect("csm ca list", 0, "root")
 	e.expect("csm cluster trust list", 0, "prod-eu")
 	e.expect("csm ca create root-2028 --region eu-west", 0)
@@ -252,13 +251,6 @@ func (e *deployment) caCompromised(t *testing.T) {
 	e.expect("csm rotation start"+ask+" --plan "+hash[1]+" --reason 'INC-4711'", 0)
 	e.expect("csm rotation explain -c prod-eu", 0, "an emergency that gives up")
 	e.expect("csm rotation resume -c prod-eu --except links --reason 'INC-4711: we restart every Cassandra afterwards' --yes", 0)
-	e.expect("csm rotation explain -c prod-eu", 0, "reload-budget")
-	for _, a := range e.agents {
-		for _, counter := range must[[]string](t)(filepath.Glob(filepath.Join(a.State, "*", "reloads.json"))) {
-			e.must(os.Remove(counter))
-		}
-		e.must(a.Restart(t.Context()))
-	}
 	if code, out := e.csm("csm rotation status -c prod-eu --wait --timeout 10m"); code != 0 {
 		t.Fatalf("exit %d: %s", code, out)
 	}

@@ -49,7 +49,6 @@ func TestClientsOfAnAdoptedRingSeeOnlyTheCompanysCA(t *testing.T) {
 
 	t.Log("== the operator restarts Cassandra")
 	must(t, s.Restart(s.ctx, node))
-	s.resetBudgets()
 	s.prints(0, "rotation resume --reason test --yes")
 	s.prints(0, adopt+" --timeout 5m", "shop is managed")
 	s.awaitLeaf(ca.certificate("last.pem"))
@@ -57,7 +56,6 @@ func TestClientsOfAnAdoptedRingSeeOnlyTheCompanysCA(t *testing.T) {
 	s.prints(0, "rotation retire --reason test --wait --timeout 5m --plan "+s.hashOf("rotation retire --dry-run --wait"))
 
 	t.Log("== the internode port gets the peer CA")
-	s.resetBudgets()
 	s.prints(0, secureCommand+" --add nodes-only", "every node refused the CA of applications")
 	s.awaitLeaf(ca.certificate("last.pem"))
 	must(t, plainring.Connects(s.Driver(s.client)))

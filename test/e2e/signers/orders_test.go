@@ -122,7 +122,6 @@ func TestAnOrderIsSentOnceThroughFailures(t *testing.T) {
 	ca.want("submit", 3)
 
 	t.Log("== the agent's file of keys is damaged")
-	s.resetBudgets()
 	files, err := filepath.Glob(filepath.Join(s.Agents[0].State, "*", "company-ca.json"))
 	if err != nil || len(files) != 1 {
 		t.Fatalf("got the files %v and %v, want one", files, err)
@@ -154,7 +153,6 @@ func TestARestoreHoldsOpenOrders(t *testing.T) {
 	ca.want("submit", 2)
 
 	t.Log("== without that answer, the order is sent again after the resume")
-	s.resetBudgets()
 	s.loseAnAnswer(ca)
 	ca.want("submit", 3)
 	s.resume()

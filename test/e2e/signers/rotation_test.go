@@ -26,7 +26,6 @@ func TestCSMsRootRotatesWhileTheCompanysCAIsDown(t *testing.T) {
 	// An emergency rotation retires the previous CA by itself.
 	for _, c := range []struct{ to, flags string }{{"routine", ""}, {"urgent", " --emergency"}} {
 		t.Log("== to", c.to)
-		s.resetBudgets()
 		previous := s.client.Certificates[0]
 		s.prints(0, "ca create "+c.to+" --region eu")
 		s.prints(0, "certificate revoke "+certificate.Describe(previous.Leaf).SHA256+" --why superseded --reason test --yes")
@@ -34,7 +33,6 @@ func TestCSMsRootRotatesWhileTheCompanysCAIsDown(t *testing.T) {
 		to := " --to " + c.to + c.flags
 		s.prints(0, "rotation start --bake 0s --reason test --wait --timeout 8m"+to+" --plan "+s.hashOf("rotation plan"+to))
 		if c.flags == "" {
-			s.resetBudgets()
 			s.prints(0, "rotation retire --reason test --wait --timeout 8m --plan "+s.hashOf("rotation retire --dry-run --wait"))
 		}
 

@@ -53,7 +53,6 @@ func TestACompanyKeepsItsCA(t *testing.T) {
 		}},
 	} {
 		t.Log("==", step.name)
-		s.resetBudgets()
 		step.run()
 		must(t, load.MoveTo(s.driver()))
 	}

@@ -172,14 +172,3 @@ func (s *system) pythonQueries(root string) {
 		s.t.Fatalf("the Python driver: got %s, want three nodes", out)
 	}
 }
-
-// resetBudgets lets the test reload more often than the six times an hour that an agent allows.
-func (s *system) resetBudgets() {
-	for _, a := range s.Agents {
-		files, err := filepath.Glob(filepath.Join(a.State, "*", "*reloads.json"))
-		must(s.t, err)
-		for _, file := range files {
-			must(s.t, os.Remove(file))
-		}
-	}
-}
