@@ -25,7 +25,7 @@ var operations = map[string]string{"Repair": "repair", "Bootstrap": "bootstrap",
 // ParseNetstats reads what `nodetool netstats` printed: the node's mode, and a line "OPERATION UUID" for each plan of streams,
 // before the statistics. An output without a mode is an error.
 func ParseNetstats(out string) ([]*agentv1.Work, error) {
-	var works []*agentv1.Work
+	var works, repairs []*agentv1.Work
 	known := false
 	for line := range strings.Lines(out) {
 		line = strings.TrimRight(line, "\r\n")
@@ -49,8 +49,14 @@ func ParseNetstats(out string) ([]*agentv1.Work, error) {
 		if kind == "" {
 			kind = "stream"
 		}
-		works = append(works, &agentv1.Work{Kind: kind, Detail: clip.Bytes("streams of "+line, 512)})
+		work := &agentv1.Work{Kind: kind, Detail: clip.Bytes("streams of "+line, 512)}
+		if kind == "repair" {
+			repairs = append(repairs, work)
+		} else {
+			works = append(works, work)
+		}
 	}
+	works = append(works, repairs...) // last, so that the limit cuts off what holds the fewest steps
 	if !known {
 		return nil, fault.New(fault.Unavailable, "streams-unknown", "nodetool netstats tells no mode: %.200q", out).
 			Do("run nodetool netstats as the agent's user and check its output")

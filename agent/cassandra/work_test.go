@@ -16,7 +16,7 @@ func TestNetstatsTellsWhatIsUnderWay(t *testing.T) {
 		"Mode: JOINING\nBootstrap 7a2d5f40-c7a1-11ef-9d6c-0b3f5b3a9f10\n    /127.0.0.1\n        Receiving 3 files, 900 bytes total.\n" +
 			statistics: "bootstrap,bootstrap",
 		"Mode: NORMAL\nRepair 7a2d5f40-c7a1-11ef-9d6c-0b3f5b3a9f10\n    /127.0.0.3\nBulk Load 7a2d5f40-c7a1-11ef-9d6c-0b3f5b3a9f11\n" +
-			statistics: "repair,stream",
+			statistics: "stream,repair",
 		"Mode: LEAVING\r\nUnbootstrap 7a2d5f40-c7a1-11ef-9d6c-0b3f5b3a9f10\r\n": "decommission,decommission",
 		"Mode: DRAINED\nNot sending any streams.\n":                             "drain",
 		"Mode: SOMETHING_NEW\nNew Kind 7a2d5f40-c7a1-11ef-9d6c-0b3f5b3a9f10\n":  "stream,stream",

@@ -42,7 +42,7 @@ func (n *Node) hasHealthChanged(ctx context.Context) bool {
 func restartConcerns(h *agentv1.HealthFacts, c *agentv1.ClientFacts) []string {
 	all := []string{fmt.Sprint("unknown ", h.GetReason(), h.GetWorksUnseen() != "", c.GetReason(), c.GetTruncated())}
 	for _, w := range h.GetWorks() {
-		all = append(all, "work "+w.Kind)
+		all = append(all, fmt.Sprintf("work %s %x", w.Kind, w.Participants))
 	}
 
 	for _, p := range h.GetProbes() {

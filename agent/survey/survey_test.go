@@ -367,3 +367,26 @@ func TestWhatIsUnderWay(t *testing.T) {
 		t.Errorf("not granted: %v", err)
 	}
 }
+
+func TestARepairNamesAllItsParticipantsOrNone(t *testing.T) {
+	for list, want := range map[string]int{
+		"/10.0.0.2:7000 db3.example/10.0.0.3:7000 /[fd00:0:0:0:0:0:0:4]:7000": 3,
+		"/10.0.0.2:7000 db3.example":                                          0,
+		strings.Repeat("/10.0.0.2:7000 ", 65):                                 0,
+	} {
+		row := cql.Row{"completed": {0}, "participants": cqltest.Texts(strings.Fields(list)...)}
+		works, err := survey.Works(t.Context(), &canned{t: t, rows: map[string][]cql.Row{"streaming": {}, "repairs": {row}}})
+		if err != nil || len(works[0].Participants) != want {
+			t.Errorf("%.80s: got %v and %v, want %d participants", list, works, err, want)
+		}
+	}
+}
+
+func TestManyRepairsHideNoOtherStream(t *testing.T) {
+	streams := append(slices.Repeat([]cql.Row{{"operation": []byte("Repair")}}, 30), cql.Row{"operation": []byte("Rebuild")})
+
+	works, err := survey.Works(t.Context(), &canned{t: t, rows: map[string][]cql.Row{"streaming": streams, "repairs": {}}})
+	if err != nil || len(works) != 2 || !strings.HasPrefix(works[0].Detail, "Rebuild") {
+		t.Errorf("got %v and %v, want the rebuild and one repair", works, err)
+	}
+}

@@ -39,6 +39,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: nodenames.SchemaShared, SQL: nodenames.SharedSchema, Opens: "names that all nodes of a cluster share"},
 			{Number: ring.SchemaLinkStages, SQL: ring.LinkStagesSchema, Opens: "rotations that close only the connections that they must, side by side"},
 			{Number: ring.SchemaChanges, SQL: ring.ClientListsSchema, Opens: "reports and restarts whose cost does not grow with the ring"},
+			{Number: ring.SchemaRepairs, Opens: "renewals, rotations and restarts on a ring that always repairs"},
 		},
 		Alterations: []state.Alteration{
 			{Number: move.SchemaParallelAfterAbsence, Opens: "a ring that was off for months renews its nodes side by side"},

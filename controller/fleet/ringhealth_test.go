@@ -135,9 +135,9 @@ func TestWhatHoldsANode(t *testing.T) {
 		"a range cannot be read at LOCAL_QUORUM, of another member": {do: func(w *world, nodes map[string]*member, look uint64) {
 			nodes["n3"].tells(look, map[int]string{1: "", 2: "LOCAL_QUORUM"})
 		}, want: "quorum-failed", text: "a range of prod/n2"},
-		"another node repairs": {do: func(w *world, nodes map[string]*member, look uint64) {
-			nodes["n2"].tells(look, map[int]string{1: "", 3: ""}, "repair")
-		}, want: "busy", text: "prod/n2 is at work: repair of ks"},
+		"another node streams": {do: func(w *world, nodes map[string]*member, look uint64) {
+			nodes["n2"].tells(look, map[int]string{1: "", 3: ""}, "stream")
+		}, want: "busy", text: "prod/n2 is at work: stream of ks"},
 		"one answer is older than the question": {do: func(w *world, nodes map[string]*member, look uint64) {},
 			need: func(look uint64) ring.Need { return ring.Need{Look: look + 1} }, want: "health-unknown"},
 		"answers of long ago": {do: func(w *world, nodes map[string]*member, look uint64) {}, need: func(uint64) ring.Need {
@@ -364,7 +364,7 @@ func TestANodeWithoutTokensMayBeTouched(t *testing.T) {
 			t.Errorf("%s is held: %v", node, why)
 		}
 	}
-	n.tells(look, nil, "repair")
+	n.tells(look, nil, "stream")
 	if why := codesOf(w.health().Weigh(ring.Need{Look: look}).Holds(n.name)); !slices.Equal(why, []string{"busy"}) {
 		t.Errorf("it is at work itself: %v", why)
 	}
@@ -413,4 +413,20 @@ func TestReportsLeaveOutARemovedNodeOnceItHasLeftTheRing(t *testing.T) {
 		nodes[name].must(nodes[name].connect())
 	}
 	expectNodes(2)
+}
+
+func TestARepairHoldsNoReloadAndStaysVisible(t *testing.T) {
+	w, nodes, look := threeHealthy(t)
+	repairing := nodes["n2"]
+	repairing.tells(look, map[int]string{1: "", 3: ""}, "repair")
+
+	h := w.health()
+	for _, n := range nodes {
+		if got := h.Weigh(ring.Need{Look: look}).Holds(n.name); len(got) > 0 {
+			t.Errorf("%s: got %v, want nothing that holds it", n.name, got)
+		}
+	}
+	if got, want := h.RepairWith(repairing.name, look), "prod/n2 reports repair of ks"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }

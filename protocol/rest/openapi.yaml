@@ -9543,6 +9543,9 @@ components:
         endTime:
           format: date-time
           type: string
+        estimate:
+          $ref: '#/components/schemas/MigrationEstimate'
+          description: absent for a rollback, and near the end
         etag:
           type: string
         goal:
@@ -9661,6 +9664,30 @@ components:
           type: string
       required:
         - reason
+      type: object
+    MigrationEstimate:
+      additionalProperties: false
+      properties:
+        restartSeconds:
+          description: the mean of the timed restarts, or an assumption if there are none
+          format: double
+          type: number
+        seconds:
+          description: the remaining restarts, one after the other, and quiet periods
+          format: double
+          type: number
+        text:
+          examples:
+            - about 26h left; a restart has taken 3m
+          type: string
+        timedRestarts:
+          format: int64
+          type: integer
+      required:
+        - seconds
+        - restartSeconds
+        - timedRestarts
+        - text
       type: object
     MigrationLinks:
       additionalProperties: false
@@ -9797,6 +9824,12 @@ components:
           type:
             - array
             - "null"
+        quiet:
+          description: a shorter quiet period for the rest of the migration
+          examples:
+            - 2h
+          maxLength: 32
+          type: string
         reason:
           maxLength: 1024
           minLength: 1

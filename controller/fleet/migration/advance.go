@@ -122,6 +122,7 @@ func (r *run) noteReports(f facts) {
 			m.Done, r.Progress = true, f.now.UnixMilli()
 			r.requestHealth(f)
 		case phase == agentv1.StepPhase_STEP_PHASE_DONE:
+			r.timeRestart(f, m)
 			m.Done, m.Force, m.Until, r.Progress = true, false, 0, f.now.UnixMilli()
 			r.noteRestart(f, m)
 		case phase == agentv1.StepPhase_STEP_PHASE_FAILED:

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
@@ -103,8 +104,12 @@ func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationRe
 		}
 	}
 	a.Touch(state.Updated, r.name)
-	a.Record(controlled.On(r.name).With("verb", c.Verb).With("allowClients", strings.Join(c.AllowClients, " ")).
-		With("restart", strings.Join(c.Restart, " ")))
+	event := controlled.On(r.name).With("verb", c.Verb).With("allowClients", strings.Join(c.AllowClients, " ")).
+		With("restart", strings.Join(c.Restart, " "))
+	if c.QuietMs != nil {
+		event = event.With("quiet", quietOf(c).String())
+	}
+	a.Record(event)
 	return r.advanceAndStore(a, func(f facts) error {
 		err := r.applyVerb(f, c)
 		if err == nil && c.Verb == Back && a.InForce(schemaUndoInOrder) {
@@ -171,8 +176,14 @@ func (r *run) turnBack() {
 }
 
 func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
-	if r.State == Running && len(c.AllowClients)+len(c.Restart) == 0 && !r.acceptOutages(f) {
+	isPlain := len(c.AllowClients)+len(c.Restart) == 0 && c.QuietMs == nil
+	if r.State == Running && isPlain && !r.acceptOutages(f) {
 		return r.errWrongState(c.Verb, "it is running")
+	}
+	if c.QuietMs != nil {
+		if err := r.shortenQuiet(quietOf(c)); err != nil {
+			return err
+		}
 	}
 	if r.Turning && len(c.Restart) > 0 {
 		return r.errWrongState("--restart", "the first pass back has not begun")
@@ -201,6 +212,21 @@ func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
 		}
 	}
 	r.retryFailed(f)
+	return nil
+}
+
+func quietOf(c *clusterv1.SetMigration) time.Duration {
+	return time.Duration(c.GetQuietMs()) * time.Millisecond
+}
+
+// shortenQuiet refuses a longer period, because the watches that have ended would not have had it.
+func (r *run) shortenQuiet(quiet time.Duration) error {
+	if quiet < 0 || quiet > r.Spec.Quiet {
+		return fault.New(fault.Invalid, "bad-quiet", "the quiet period must be between 0s and its present %s", exactly(r.Spec.Quiet)).
+			Do("for a longer one, abort and start again")
+	}
+
+	r.Spec.Quiet = quiet
 	return nil
 }
 

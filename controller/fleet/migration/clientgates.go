@@ -131,28 +131,27 @@ func (s step) rolesWithoutRights() (out []Reason) {
 	return out
 }
 
-// datacenter returns that of the first subject.
-func (s step) datacenter() canary.Datacenter {
-	d := canary.Datacenter{Next: s.subjects[0].node}
-	for _, m := range s.members {
-		switch {
-		case s.node(m.node).Datacenter != s.node(d.Next).Datacenter:
-		case m.Done || m.Origin.HasLogins():
-			d.Canaries = append(d.Canaries, m.node)
-		default:
-			d.Open = append(d.Open, m.node)
-		}
-	}
-	return d
-}
-
 // clientsWithoutCanary names the clients that have not shown a password where a canary could see it.
 func (s step) clientsWithoutCanary() (out []Reason) {
 	if !s.addsLogins() {
 		return nil
 	}
 
-	d := s.datacenter()
+	// The operator must learn of all such clients while the quiet period lasts, not when their data centre's turn has come.
+	names := []string{s.node(s.subjects[0].node).Datacenter}
+	if w := s.watch; w != nil && w.hasCanary && w.period > 0 {
+		names = w.datacenters
+	}
+
+	all := s.datacenters(s.facts)
+	for _, name := range names {
+		out = append(out, s.suspectsIn(all[name])...)
+	}
+	return out
+}
+
+func (s step) suspectsIn(d canary.Datacenter) (out []Reason) {
+	d.Next = s.subjects[0].node
 	for _, x := range d.Suspects(s.recentClients(s.clients(), s.Allowed), s.quietSince()) {
 		switch {
 		case len(d.Canaries) == 0:

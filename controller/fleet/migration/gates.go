@@ -71,6 +71,7 @@ var gates = []gate{
 	{at: beforeRestart | beforePatch, judge: step.closedWindow},
 	{at: beforePass | beforeEdit | beforeRetire, judge: step.oldAnswers, isLast: true},
 	{at: beforeRestart | beforePatch, judge: step.unhealthyRing, ofRing: true, isLast: true},
+	{at: beforeRestart | beforePatch, judge: step.runningRepairs, ofRing: true, isLast: true},
 }
 
 // stepTo describes the beginning of the pass that leads to a level.
@@ -106,7 +107,9 @@ func (s step) changing() []*member {
 // try notes in the run what the agents have watched for the step, and returns why the step must wait.
 func (s step) try() []Reason {
 	s.keepWatch()
-	return s.judge()
+	waits := s.judge()
+	s.noteRepairWait(waits)
+	return waits
 }
 
 // judge returns the reasons of the gates that are closed.

@@ -40,6 +40,7 @@ var hazardsOfAPass = map[string]hazard{
 
 var hazardsOfARestart = map[string]hazard{
 	"repair":      {"repair", func(r *ring, _ *node) { r.nodes[2].works = []*agentv1.Work{{Kind: "repair"}} }},
+	"rebuild":     {"stream", func(r *ring, _ *node) { r.nodes[2].works = []*agentv1.Work{{Kind: "stream"}} }},
 	"frozen node": {"n1: ", func(r *ring, n *node) { r.must(r.w.Fleet.Freeze(r.t.Context(), n.Node, "test", time.Time{}, "ada")) }},
 	"stopped peer": {"as its peers see it", func(r *ring, _ *node) {
 		r.nodes[2].amend = func() { r.nodes[2].down = true }

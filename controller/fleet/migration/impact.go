@@ -5,16 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
-
-// assumedRestart stands for one node's restart and its checks. CSM has no measurement before the first pass, so the plan names it.
-const assumedRestart = 2 * time.Minute
 
 func (p MigrationPlan) countRestarts() (restarts int) {
 	for _, pass := range p.Passes {
@@ -27,40 +23,37 @@ func (p MigrationPlan) countRestarts() (restarts int) {
 	return restarts
 }
 
-func (r *run) impact(p MigrationPlan) *rollout.PlanImpact {
-	out, restarts := rollout.NoRestart("no restart to wait for"), p.countRestarts()
+func (r *run) impact(f facts, p MigrationPlan) *rollout.PlanImpact {
+	restarts := p.countRestarts()
+	out := rollout.NoRestart(r.describeTime(f, restarts))
 	if restarts > 0 {
-		out.Restarts = fmt.Sprintf("%d, one node at a time", restarts)
-		out.Time = fmt.Sprintf("about %s, if a restart takes %s", cli.Span(time.Duration(restarts)*assumedRestart), cli.Span(assumedRestart))
+		out.Restarts = r.describeRestarts(f, restarts)
 		out.Outage = "none, if all data has a second replica and drivers know several nodes"
-	}
-	if restarts > 0 && r.Spec.ByRack {
-		out.Restarts, out.Time = fmt.Sprintf("%d, up to 16 nodes of a rack at a time", restarts), "at most "+out.Time
-	}
-	if len(r.Spec.Windows) > 0 {
-		out.Time += ", within your windows"
 	}
 	if len(p.Outages) > 0 {
 		out.Outage, out.Disrupts = strings.Join(p.Outages, "; "), true
 	}
 
 	out.Clients, out.AffectsClients = r.describeClients(p)
-	if r.Spec.Goal != Restart && !p.onlyRestores() {
-		out.Time += "; " + describeWatch(r.Spec.Quiet)
+	if r.Spec.Quiet == 0 && r.Spec.Goal != Restart && !p.onlyRestores() {
+		out.Time += "; CSM waits only for clients that are connected"
 	}
 	return &out
 }
 
-func (p MigrationPlan) onlyRestores() bool { return len(p.Passes) == 1 && p.Passes[0].Number == 0 }
-
-func describeWatch(quiet time.Duration) string {
-	if quiet == 0 {
-		return "CSM waits only for clients that are connected"
+func (r *run) describeRestarts(f facts, restarts int) string {
+	text := fmt.Sprintf("%d, one node at a time", restarts)
+	if r.Spec.ByRack {
+		text = fmt.Sprintf("%d, up to 16 nodes of a rack at a time", restarts)
 	}
 
-	exact := strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(quiet.String())
-	return "CSM also watches for " + exact + " before each step that could cut off a client"
+	if f.bearsRepairs && len(f.nodes) > 1 {
+		text += "; each waits up to " + cli.Span(maxRepairWait) + " for its repairs"
+	}
+	return text
 }
+
+func (p MigrationPlan) onlyRestores() bool { return len(p.Passes) == 1 && p.Passes[0].Number == 0 }
 
 func (r *run) describeClients(p MigrationPlan) (text string, affected bool) {
 	switch {

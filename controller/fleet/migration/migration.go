@@ -132,6 +132,9 @@ func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, acto
 
 // Set pauses, resumes, rolls back or aborts a migration.
 func (m Migrations) Set(ctx context.Context, c *clusterv1.SetMigration, actor string) error {
+	if c.QuietMs != nil && !m.Store.InForce(schemaOneWatch) {
+		return state.NotUpgraded("the quiet period cannot be shortened yet")
+	}
 	if c.Verb == Back {
 		if err := m.checkWayBack(ctx, c.Migration); err != nil {
 			return err

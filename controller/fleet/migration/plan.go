@@ -74,7 +74,7 @@ func (d *draft) plan() MigrationPlan {
 	if d.Secure != nil {
 		p.Secure = d.securePlan(p)
 	}
-	p.Impact = d.impact(p)
+	p.Impact = d.impact(d.facts, p)
 	return p
 }
 

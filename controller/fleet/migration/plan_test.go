@@ -35,7 +35,6 @@ func TestThePlanNamesGuardrailsOnlyWhenClientsStopBeingSuperusers(t *testing.T) 
 
 	for skip, isNamed := range map[string]bool{migration.StageAudit: true, migration.StageRetire: true, migration.StageLogins: false} {
 		r := toSecure(t, 3, stock, skip)
-		r.nodes[0].clients = sessions("anonymous", 1)
 		for _, n := range r.nodes[1:] {
 			n.Instance.Findings = []*agentv1.Finding{{Code: "guardrails", Severity: "info", Message: "group_by_enabled: false"}}
 		}

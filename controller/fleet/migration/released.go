@@ -29,16 +29,21 @@ const (
 	schemaPatches = 10020
 	// schemaEachRestart judges clients and links before each restart, follows the size of the ring, and hashes no words.
 	schemaEachRestart = 10040
+	// schemaOneWatch restarts all canaries before it watches them, lets resume shorten the quiet period, and times the restarts.
+	schemaOneWatch = 10060
 )
 
 // rules say which schema numbers are in force.
 type rules struct {
 	checksPeers, secures, keepsProtections, seesAuthReads, sparesRing, patchesPods, judgesEachRestart bool
+
+	bearsRepairs, watchesTogether bool
 }
 
 func readRules(ctx context.Context, q state.Querier) (r rules, err error) {
 	for number, isInForce := range map[int]*bool{schemaPeerGates: &r.checksPeers, schemaSecure: &r.secures, protection.Schema: &r.keepsProtections,
-		schemaLocalLogins: &r.seesAuthReads, ring.SchemaChanges: &r.sparesRing, schemaPatches: &r.patchesPods, schemaEachRestart: &r.judgesEachRestart} {
+		schemaLocalLogins: &r.seesAuthReads, ring.SchemaChanges: &r.sparesRing, schemaPatches: &r.patchesPods, schemaEachRestart: &r.judgesEachRestart,
+		ring.SchemaRepairs: &r.bearsRepairs, schemaOneWatch: &r.watchesTogether} {
 		if *isInForce, err = state.InForce(ctx, q, number); err != nil {
 			return r, fmt.Errorf("read the schema: %w", err)
 		}

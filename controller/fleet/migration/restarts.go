@@ -58,7 +58,13 @@ func (r *run) nextMembers(f facts) (next []*member) {
 	if i := slices.IndexFunc(r.members, func(m *member) bool { return f.needsStep(m) && r.isCutOff(f, m) }); i >= 0 {
 		return []*member{r.members[i]}
 	}
-	for _, w := range rollout.Waves(f.nodes) {
+
+	waves := rollout.Waves(f.nodes)
+	if m := r.nextCanary(f, waves); m != nil {
+		return []*member{m}
+	}
+
+	for _, w := range waves {
 		for _, n := range w.Nodes {
 			if m := r.member(n.Node); f.needsStep(m) && len(next) < f.width {
 				next = append(next, m)

@@ -32,6 +32,11 @@ type run struct {
 	Turning bool
 	// Progress is when a pass last began or a node last finished.
 	Progress int64
+	// RepairsSince is when a restart last began to wait for repairs.
+	RepairsSince int64 `json:",omitempty"`
+	// Timed restarts have taken TimedMs in all.
+	Timed   int   `json:",omitempty"`
+	TimedMs int64 `json:",omitempty"`
 
 	// Look is the number of the newest health request, and Asked its time. Handshake is true if the agents must also test a
 	// mutual handshake.

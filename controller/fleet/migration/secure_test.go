@@ -94,8 +94,13 @@ func TestEachDatacenterHasItsOwnCanary(t *testing.T) {
 	r.start()
 	r.answer()
 	r.until("watching the clients")
-	r.restarted("n1")
-	r.stuckAt("avoids n3", "n2 n3")
+	r.restarted("n1 n3")
+	if !r.waitsFor("client-avoids-canary") {
+		t.Errorf("during the watch: got %v, want the client of dc2 named", r.status().Awaits)
+	}
+	r.w.Log.Clock.Advance(time.Minute)
+	r.until("n2 restarts")
+	r.stuckAt("avoids n3", "n2")
 }
 
 func TestARingOfOneNeedsTheOperatorsWordForEachClient(t *testing.T) {

@@ -45,7 +45,8 @@ func Module() state.Module {
 			{Number: schemaLocalLogins, Opens: "logins that survive the loss of one of two nodes (csm cluster secure --add local-logins)"},
 			{Number: schemaUndoInOrder, Opens: "rollbacks of several migrations, newest first"},
 			{Number: schemaPatches, Opens: "securing a ring in pods by patches of its manifest (csm cluster secure --manifest)"},
-			{Number: schemaEachRestart, Opens: "migrations that check the clients before each restart, and follow a ring that grows or shrinks"}},
+			{Number: schemaEachRestart, Opens: "migrations that check the clients before each restart, and follow a ring that grows or shrinks"},
+			{Number: schemaOneWatch, Opens: "one quiet period for all canaries, which resume can shorten"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, nodetarget.Since, applyStart)
 			state.HandleSince(r, nodetarget.Since, applyAdvance)

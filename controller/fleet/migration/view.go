@@ -37,6 +37,8 @@ type Migration struct {
 	Revision         uint64          `json:"revision"`
 	Secure           *SecureProgress `json:"secure,omitempty" doc:"only for the goal secure"`
 
+	Estimate *MigrationEstimate `json:"estimate,omitempty" doc:"absent for a rollback, and near the end"`
+
 	// progressTime is when it last changed its state, began a pass or finished a node.
 	progressTime time.Time
 }
@@ -166,6 +168,7 @@ func (r *run) describeProgress(ctx context.Context, q state.Querier, now time.Ti
 	v.PlaintextClients = append(v.PlaintextClients, r.recentClients(plaintext, nil)...)
 
 	waits := r.advance(f)
+	v.Estimate = r.estimate(f, waits)
 	v.Awaits = append(v.Awaits, rollout.Worded(r.Spec.Cluster, r.explainEarlyPatch(f, waits))...)
 	return cmp.Or(err, *f.clientsErr)
 }

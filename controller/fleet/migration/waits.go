@@ -38,7 +38,8 @@ func (m Migration) wait(now time.Time) (health.Condition, bool) {
 	// period must not hide a problem that will still be there at its end.
 	reasons := slices.DeleteFunc(slices.Clone(m.Awaits), func(r Reason) bool {
 		isUnderWay := (r.Code == checkingReason.Code || r.Code == "restarting") && r.Remedy == ""
-		return isUnderWay || isWindow(r) || r.Code == "quiet-period"
+		endsInTime := isWindow(r) || isQuietPeriod(r) || isRepairWait(r)
+		return isUnderWay || endsInTime
 	})
 
 	blocker := rollout.Blocker(reasons, now.Sub(m.progressTime))

@@ -145,10 +145,8 @@ func (d *draft) warnOfLostSuperuser(a *advice) {
 }
 
 func (d *draft) noteLostRights(a *advice) {
-	if len(d.applications()) > 0 || len(blindNodes(d.facts, true)) > 0 {
-		a.note("applications need a grant to change functions or roles, and to read system tables that drivers do not read; " +
-			"only superusers change triggers")
-	}
+	a.note("applications need a grant to change functions or roles, and to read system tables that drivers do not read; " +
+		"only superusers change triggers")
 }
 
 func (d *draft) warnOfAudit(a *advice) {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -25,9 +24,9 @@ type watch struct {
 	before string
 	// isPassive is true if the lists that the agents have sent are enough.
 	isPassive bool
-	// datacenter is that of the node whose logins the step turns on, and hasCanary is true if another one there has them.
-	datacenter string
-	hasCanary  bool
+	// datacenters are those that a watch before logins serves, and hasCanary is true if a node in each asks for logins already.
+	datacenters []string
+	hasCanary   bool
 }
 
 // planWatch returns nil if no client matters to the step.
@@ -39,8 +38,7 @@ func (s step) planWatch() *watch {
 	switch {
 	case s.at == beforeRetire && s.sparesDefaultRole():
 		w.before = "the role cassandra is retired"
-		// Where a canary was watched, it has shown the clients' roles.
-		if slices.ContainsFunc(s.nodes, func(n move.Standing) bool { return !slices.Contains(s.Secure.Canaries, n.Datacenter) }) {
+		if !s.hasSeenAllRoles(s.facts) {
 			w.period = s.Spec.Quiet
 		}
 	case s.at == beforePass && refuses:
@@ -63,21 +61,6 @@ func (s step) planWatch() *watch {
 	return w
 }
 
-// planCanary gives each data centre one quiet period: while its first node asks for logins, or before its only node does.
-func (s step) planCanary(w *watch) {
-	next := s.node(s.subjects[0].node)
-	w.before = resource.Last(next.Node) + " asks for logins"
-	if !s.addsLogins() {
-		return
-	}
-
-	d := s.datacenter()
-	w.datacenter, w.hasCanary = next.Datacenter, len(d.Canaries) > 0
-	if (w.hasCanary || len(d.Open) == 1) && !slices.Contains(s.Secure.Cleared, w.datacenter) {
-		w.period = s.Spec.Quiet
-	}
-}
-
 // keepWatch notes for how long all agents have listed their clients.
 func (s step) keepWatch() {
 	w, r := s.watch, s.run
@@ -85,9 +68,7 @@ func (s step) keepWatch() {
 		return
 	}
 
-	if w.hasCanary && !slices.Contains(r.Secure.Canaries, w.datacenter) {
-		r.Secure.Canaries, r.Watched, r.Listed = append(r.Secure.Canaries, w.datacenter), 0, 0
-	}
+	s.noteCanaries()
 	if w.isPassive || len(blindNodes(s.facts, w.withTLS)) > 0 || !r.hasNewAnswers(s.facts) {
 		return
 	}
@@ -98,9 +79,11 @@ func (s step) keepWatch() {
 	r.Listed = r.Asked
 
 	if s.at == beforeEdit && w.period > 0 && len(s.unwatchedClients()) == 0 {
-		r.Secure.Cleared = append(r.Secure.Cleared, w.datacenter)
+		s.noteCleared()
 	}
 }
+
+func isQuietPeriod(x Reason) bool { return x.Code == "quiet-period" }
 
 // unwatchedClients holds a step until all agents have listed their clients for the period of its watch.
 func (s step) unwatchedClients() []Reason {
@@ -117,7 +100,8 @@ func (s step) unwatchedClients() []Reason {
 		return []Reason{checkingReason}
 	case s.Listed-s.Watched < w.period.Milliseconds():
 		return []Reason{{Code: "quiet-period", Until: time.UnixMilli(s.Watched).Add(w.period).UTC(),
-			Message: fmt.Sprintf("watching the clients for %s before %s", w.period, w.before)}}
+			Message: fmt.Sprintf("watching the clients for %s before %s", w.period, w.before),
+			Remedy:  "wait, or shorten it with `csm migration resume --quiet-period ... --reason ...`"}}
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func TestAnObjectionStandsUntilItsNodeIsAskedAgain(t *testing.T) {
 	r.turn()
 
 	busy := r.nodes[8] // it reports after the witnesses were chosen
-	busy.works = []*agentv1.Work{{Kind: "repair"}}
+	busy.works = []*agentv1.Work{{Kind: "stream"}}
 	busy.Instance.Health.Works = busy.works
-	r.stuckAt("repair", r.restarts[0])
+	r.stuckAt("stream", r.restarts[0])
 }

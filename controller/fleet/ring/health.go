@@ -3,6 +3,7 @@ package ring
 import (
 	"cmp"
 	"context"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -21,6 +22,9 @@ type RingHealth struct {
 	Members []MemberHealth `json:"members"`
 	// SingleReplica lists the keyspaces that any node reports as having a single replica.
 	SingleReplica []string `json:"singleReplica,omitempty"`
+
+	// bearsRepairs is true from SchemaRepairs on.
+	bearsRepairs bool
 }
 
 // MemberHealth holds what other nodes report about a member, and the operations that its own agent reports.
@@ -49,6 +53,8 @@ type Work struct {
 	// Kind is stream, repair, bootstrap, decommission, move or drain.
 	Kind   string `json:"kind"`
 	Detail string `json:"detail,omitempty"`
+	// participants are the addresses that take part in a repair, if its coordinator has named them.
+	participants []string
 }
 
 // Witness is another node's report about a member.
@@ -93,6 +99,9 @@ func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, e
 	h.Asked = state.Time(asked)
 	all, err := healthReportsOf(ctx, q, cluster)
 	if err != nil {
+		return h, err
+	}
+	if h.bearsRepairs, err = state.InForce(ctx, q, SchemaRepairs); err != nil {
 		return h, err
 	}
 	if h.Members, err = membersHealth(ctx, q, cluster, all); err != nil {
@@ -270,7 +279,12 @@ func (t witnessIndex) newWitness(node string, x Peer, sees bool) Witness {
 
 func worksOf(h *agentv1.HealthFacts) (out []Work) {
 	for _, w := range h.GetWorks() {
-		out = append(out, Work{w.Kind, w.Detail})
+		work := Work{Kind: w.Kind, Detail: w.Detail}
+		for _, raw := range w.Participants {
+			address, _ := netip.AddrFromSlice(raw) // an invalid one matches no member
+			work.participants = append(work.participants, address.Unmap().String())
+		}
+		out = append(out, work)
 	}
 	return out
 }

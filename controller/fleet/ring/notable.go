@@ -69,11 +69,20 @@ func IsCalm(ctx context.Context, q state.Querier, cluster string) (bool, error) 
 	if err != nil || o.unseen {
 		return false, err
 	}
-	troubled, err := derived.Index{Name: "troubled", From: healthReports.From,
+	bearsRepairs, err := state.InForce(ctx, q, SchemaRepairs)
+	if err != nil {
+		return false, err
+	}
+
+	name, holds := "troubled", func(Work) bool { return true }
+	if bearsRepairs {
+		name, holds = "troubled beyond repairs", func(w Work) bool { return !w.isRepair() }
+	}
+	troubled, err := derived.Index{Name: name, From: healthReports.From,
 		Mark: func(ctx context.Context, q state.Querier) (marks []derived.Mark, err error) {
 			reports, err := healthReports.Of(ctx, q, cluster)
 			for _, t := range reports {
-				if t.counts && (len(t.facts.Works) > 0 || slices.ContainsFunc(t.facts.Probes, failedQuorum)) {
+				if t.counts && (slices.ContainsFunc(worksOf(t.facts), holds) || slices.ContainsFunc(t.facts.Probes, failedQuorum)) {
 					marks = append(marks, derived.Mark{Child: t.node})
 				}
 			}

@@ -54,6 +54,10 @@ func (h RingHealth) Weigh(need Need) Weighed {
 	w := Weighed{need: need, nodes: make(map[string]*MemberHealth, len(h.Members))}
 	for i := range h.Members {
 		m := &h.Members[i]
+		if h.bearsRepairs && len(m.Works) > 0 {
+			m = new(*m)
+			m.Works = withoutRepairs(m.Works)
+		}
 		if m.Node != "" {
 			w.nodes[m.Node] = m
 		} else {
@@ -73,7 +77,7 @@ func (h RingHealth) Weigh(need Need) Weighed {
 //   - Two other nodes see the node up and normal (one in a ring of two, none in a ring of one).
 //   - The witnesses see every other member up and normal.
 //   - Every probed range answered at every quorum level.
-//   - Neither the node nor any member runs an operation that a change could break.
+//   - Neither the node nor any member runs an operation that a change could break. For a restart, also see RepairWith.
 func (w Weighed) Holds(node string) (out []HealthReason) {
 	say := func(code, text string, args ...any) {
 		out = append(out, HealthReason{Code: code, Text: fmt.Sprintf(text, args...)})

@@ -22,7 +22,8 @@ func (k *walk) trouble(t *rapid.T) {
 	case "frozen":
 		k.sane(t, k.fleet.Freeze(ctx, m.name, "a walk", k.log.Clock.Now().Add(30*time.Minute), ann))
 	case "busy":
-		m.instance.Health = &agentv1.HealthFacts{Look: k.log.Store.Applied(), Works: []*agentv1.Work{{Kind: "repair"}}}
+		kind := rapid.SampledFrom([]string{"repair", "stream"}).Draw(t, "work")
+		m.instance.Health = &agentv1.HealthFacts{Look: k.log.Store.Applied(), Works: []*agentv1.Work{{Kind: kind}}}
 	case "quorum":
 		m.instance.Health = &agentv1.HealthFacts{Look: k.log.Store.Applied(), Probes: []*agentv1.RangeProbe{{HostId: k.pick(t).id,
 			Answers: []*agentv1.ProbeAnswer{{Consistency: "QUORUM", Error: "timeout"}}}}}

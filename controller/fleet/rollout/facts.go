@@ -60,7 +60,7 @@ func factsOf(ctx context.Context, q state.Querier, r row, now time.Time) (Facts,
 }
 
 // relaxForRollback drops the reasons that a rollback may fix: members that are down or unreachable, and views that
-// disagree. Running operations (a bootstrap, a repair), freezes and the width still apply. It is pure.
+// disagree. Running operations (a bootstrap, a rebuild), freezes and the width still apply. It is pure.
 func (f *Facts) relaxForRollback() {
 	f.Down, f.Unknown = nil, nil
 	for i := range f.Nodes {

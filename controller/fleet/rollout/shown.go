@@ -13,6 +13,9 @@ import (
 func Worded(cluster string, reasons []Reason) []Reason {
 	out := slices.Clone(reasons)
 	for i, r := range out {
+		if r.Remedy == remedies["busy"] {
+			r.Remedy = "wait: `nodetool netstats` shows it. A repair counts only until `csm system finalize-upgrade`"
+		}
 		out[i].Message, out[i].Remedy = r.Shown.Or(r.Message), health.Qualify(cluster, r.Remedy)
 	}
 	return out

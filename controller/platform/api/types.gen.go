@@ -2358,26 +2358,27 @@ type MetadataCertificate struct {
 }
 
 type Migration struct {
-	AllowedClients   []string        `json:"allowedClients,omitzero"` // networks that do not block the next pass
-	Awaits           []Reason        `json:"awaits"`
-	Back             bool            `json:"back"` // it undoes its passes
-	Cluster          string          `json:"cluster"`
-	CreateTime       time.Time       `json:"createTime"`
-	Creator          string          `json:"creator"`
-	EndTime          time.Time       `json:"endTime,omitzero"`
-	ETag             string          `json:"etag"`
-	Goal             string          `json:"goal"` // (known values: mutual-tls, logins, restart, secure)
-	Name             string          `json:"name"`
-	Nodes            []MigrationNode `json:"nodes"`
-	Note             string          `json:"note,omitzero"`    // why it is paused, halted or aborted
-	Passes           []MigrationPass `json:"passes"`           // in the order in which they run
-	PlaintextClients []Client        `json:"plaintextClients"` // seen during the quiet period
-	QuietSeconds     float64         `json:"quietSeconds"`
-	Reason           string          `json:"reason"`
-	Revision         int             `json:"revision"`
-	Secure           *SecureProgress `json:"secure,omitzero"` // only for the goal secure
-	State            string          `json:"state"`           // (known values: running, paused, halted, done, rolled-back, aborted)
-	StateTime        time.Time       `json:"stateTime"`
+	AllowedClients   []string           `json:"allowedClients,omitzero"` // networks that do not block the next pass
+	Awaits           []Reason           `json:"awaits"`
+	Back             bool               `json:"back"` // it undoes its passes
+	Cluster          string             `json:"cluster"`
+	CreateTime       time.Time          `json:"createTime"`
+	Creator          string             `json:"creator"`
+	EndTime          time.Time          `json:"endTime,omitzero"`
+	Estimate         *MigrationEstimate `json:"estimate,omitzero"` // absent for a rollback, and near the end
+	ETag             string             `json:"etag"`
+	Goal             string             `json:"goal"` // (known values: mutual-tls, logins, restart, secure)
+	Name             string             `json:"name"`
+	Nodes            []MigrationNode    `json:"nodes"`
+	Note             string             `json:"note,omitzero"`    // why it is paused, halted or aborted
+	Passes           []MigrationPass    `json:"passes"`           // in the order in which they run
+	PlaintextClients []Client           `json:"plaintextClients"` // seen during the quiet period
+	QuietSeconds     float64            `json:"quietSeconds"`
+	Reason           string             `json:"reason"`
+	Revision         int                `json:"revision"`
+	Secure           *SecureProgress    `json:"secure,omitzero"` // only for the goal secure
+	State            string             `json:"state"`           // (known values: running, paused, halted, done, rolled-back, aborted)
+	StateTime        time.Time          `json:"stateTime"`
 }
 
 type MigrationBody struct {
@@ -2390,6 +2391,13 @@ type MigrationBody struct {
 
 type MigrationControl struct {
 	Reason string `json:"reason"`
+}
+
+type MigrationEstimate struct {
+	RestartSeconds float64 `json:"restartSeconds"` // the mean of the timed restarts, or an assumption if there are none
+	Seconds        float64 `json:"seconds"`        // the remaining restarts, one after the other, and quiet periods
+	Text           string  `json:"text"`
+	TimedRestarts  int     `json:"timedRestarts"`
 }
 
 type MigrationLinks struct {
@@ -2428,6 +2436,7 @@ type MigrationPlan struct {
 
 type MigrationResume struct {
 	AllowClients []string `json:"allowClients,omitzero"` // addresses or networks that do not block the next pass, or all
+	Quiet        string   `json:"quiet,omitzero"`        // a shorter quiet period for the rest of the migration
 	Reason       string   `json:"reason"`
 	Restart      []string `json:"restart,omitzero"` // short names of nodes to restart once more
 }

@@ -2207,8 +2207,10 @@ func (x *ProbeAnswer) GetError() string {
 type Work struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "stream", "repair", "bootstrap", "decommission", "move", "drain".
-	Kind          string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	Detail        string `protobuf:"bytes,2,opt,name=detail,proto3" json:"detail,omitempty"`
+	Kind   string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Detail string `protobuf:"bytes,2,opt,name=detail,proto3" json:"detail,omitempty"`
+	// The addresses of the members that take part in a repair which this node coordinates. None: any member may.
+	Participants  [][]byte `protobuf:"bytes,3,rep,name=participants,proto3" json:"participants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2255,6 +2257,13 @@ func (x *Work) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *Work) GetParticipants() [][]byte {
+	if x != nil {
+		return x.Participants
+	}
+	return nil
 }
 
 // PlaintextClient is a CQL client without TLS.
@@ -5569,10 +5578,11 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vProbeAnswer\x12(\n" +
 	"\vconsistency\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\vconsistency\x12\x0e\n" +
 	"\x02ok\x18\x02 \x01(\bR\x02ok\x12\x1d\n" +
-	"\x05error\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05error\"C\n" +
+	"\x05error\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05error\"q\n" +
 	"\x04Work\x12\x1a\n" +
 	"\x04kind\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\x04kind\x12\x1f\n" +
-	"\x06detail\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06detail\"q\n" +
+	"\x06detail\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06detail\x12,\n" +
+	"\fparticipants\x18\x03 \x03(\fB\b\xea\xe0\x18\x04\b\x10\x10@R\fparticipants\"q\n" +
 	"\x0fPlaintextClient\x12 \n" +
 	"\aaddress\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\aaddress\x12\x1b\n" +
 	"\x04user\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x04user\x12\x1f\n" +

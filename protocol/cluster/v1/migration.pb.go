@@ -302,7 +302,9 @@ type SetMigration struct {
 	// With resume: addresses or networks of clients that do not block the next pass, or "all".
 	AllowClients []string `protobuf:"bytes,4,rep,name=allow_clients,json=allowClients,proto3" json:"allow_clients,omitempty"`
 	// With resume: short names of nodes to restart once more.
-	Restart       []string `protobuf:"bytes,5,rep,name=restart,proto3" json:"restart,omitempty"`
+	Restart []string `protobuf:"bytes,5,rep,name=restart,proto3" json:"restart,omitempty"`
+	// With resume: a shorter quiet period for the rest of the migration.
+	QuietMs       *int64 `protobuf:"varint,6,opt,name=quiet_ms,json=quietMs,proto3,oneof" json:"quiet_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -370,6 +372,13 @@ func (x *SetMigration) GetRestart() []string {
 		return x.Restart
 	}
 	return nil
+}
+
+func (x *SetMigration) GetQuietMs() int64 {
+	if x != nil && x.QuietMs != nil {
+		return *x.QuietMs
+	}
+	return 0
 }
 
 // RecordMigrationRoles records what a controller has done to the roles of a ring that is being secured. It holds no secret.
@@ -556,13 +565,15 @@ const file_cluster_v1_migration_proto_rawDesc = "" +
 	"\x0eMigrationReply\x12%\n" +
 	"\tmigration\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tmigration\"9\n" +
 	"\x10AdvanceMigration\x12%\n" +
-	"\tmigration\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tmigration\"\xc7\x01\n" +
+	"\tmigration\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tmigration\"\xf4\x01\n" +
 	"\fSetMigration\x12%\n" +
 	"\tmigration\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tmigration\x12\x1a\n" +
 	"\x04verb\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x04verb\x12\x1f\n" +
 	"\x06reason\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\x12.\n" +
 	"\rallow_clients\x18\x04 \x03(\tB\t\xea\xe0\x18\x05\b@\x10\x80\x02R\fallowClients\x12#\n" +
-	"\arestart\x18\x05 \x03(\tB\t\xea\xe0\x18\x05\b?\x10\xe8\aR\arestart\"\xa5\x01\n" +
+	"\arestart\x18\x05 \x03(\tB\t\xea\xe0\x18\x05\b?\x10\xe8\aR\arestart\x12\x1e\n" +
+	"\bquiet_ms\x18\x06 \x01(\x03H\x00R\aquietMs\x88\x01\x01B\v\n" +
+	"\t_quiet_ms\"\xa5\x01\n" +
 	"\x14RecordMigrationRoles\x12%\n" +
 	"\tmigration\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tmigration\x12$\n" +
 	"\acreated\x18\x02 \x03(\tB\n" +
@@ -612,6 +623,7 @@ func file_cluster_v1_migration_proto_init() {
 	if File_cluster_v1_migration_proto != nil {
 		return
 	}
+	file_cluster_v1_migration_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -14,6 +14,8 @@ const (
 	migrationMain     = "controller/fleet/migration/migration.go"
 	migrationMembers  = "controller/fleet/migration/members.go"
 	migrationPlan     = "controller/fleet/migration/plan.go"
+	migrationCanaries = "controller/fleet/migration/canaries.go"
+	migrationRepairs  = "controller/fleet/migration/repairs.go"
 	migrationRestarts = "controller/fleet/migration/restarts.go"
 	migrationRing     = "controller/fleet/migration/ringgates.go"
 	migrationRoles    = "controller/fleet/migration/roles.go"
@@ -53,6 +55,8 @@ var migrationMutants = []mutant{
 	openAt(migrationRing, "oldAnswers() []Reason", "beforeRetire"),
 	openAt(migrationRing, "unhealthyRing() []Reason", "beforeRestart"),
 	openAt(migrationRing, "unhealthyRing() []Reason", "beforePatch"),
+	openAt(migrationRepairs, "runningRepairs() []Reason", "beforeRestart"),
+	openAt(migrationRepairs, "runningRepairs() []Reason", "beforePatch"),
 	openAt(migrationLinks, "failedHandshakes() (out []Reason)", "beforePass"),
 	openAt(migrationLinks, "plaintextLinks() (out []Reason)", "beforePass"),
 	openAt(migrationLinks, "plaintextLinks() (out []Reason)", "beforeRestart"),
@@ -104,8 +108,8 @@ var migrationMutants = []mutant{
 	neverTrue(migrationWatch, "r.Asked-r.Listed > maxListingGap.Milliseconds()"),
 	neverTrue(migrationWatch, "s.Listed-s.Watched < w.period.Milliseconds()"),
 	neverTrue(migrationWatch, "len(blindNodes(s.facts, w.withTLS)) > 0"),
-	neverTrue(migrationWatch, "w.hasCanary || len(d.Open) == 1"),
-	neverTrue(migrationWatch, "!slices.Contains(s.Secure.Canaries, n.Datacenter)"),
+	neverTrue(migrationCanaries, "w.hasCanary || len(d.Open) == 1"),
+	neverTrue(migrationWatch, "!s.hasSeenAllRoles(s.facts)"),
 	neverTrue(migrationWatch, "s.impactOnClients(s.members, s.from, s.to) == (clientImpact{})"),
 	neverTrue(migrationCanary, "s.Open > s.LoggedIn*(len(p.open)+1)"),
 	neverTrue(migrationCanary, "s.LoggedIn == 0 && usesNext"),

@@ -50,6 +50,7 @@ var mishaps = []mishap{
 	{"edit-and-failed-hook", func(w *world) { w.editFiles(); w.failHook() }, repeats},
 	{"old-file", (*world).putOldFileBack, repeats},
 	{"second-command", (*world).runSecondCommand, repeats},
+	{"endless-repair", (*world).repairEverywhere, once},
 }
 
 // finalize ends an upgrade during which the run has begun.
@@ -59,6 +60,13 @@ func (w *world) strike(m mishap) {
 	w.logf("MISHAP: %s", m.name)
 	m.strike(w)
 	w.idle, w.halts = 0, 0
+}
+
+// repairEverywhere starts repairs that only a restart ends.
+func (w *world) repairEverywhere() {
+	for _, h := range w.runningHosts() {
+		h.isRepairing = true
+	}
 }
 
 func (w *world) failHook() { w.busiest().hookFails = true }

@@ -51,7 +51,10 @@ func TestAMigrationIsPlannedExportedStartedAndStopped(t *testing.T) {
 	u.exits(3, u.run(migration("back", "--reason", "test")...)) // not confirmed
 	u.prints(0, "migration resume prod --reason over --allow-client all --dry-run", "checks no client")
 	u.prints(0, "migration resume -c prod --reason over --yes")
-	u.prints(0, "migration status -c prod", "running")
+	u.prints(0, "migration status -c prod", "running", "about 24h left")
+	u.prints(2, "migration resume -c prod --reason hurry --yes --quiet-period soon")
+	u.prints(0, "migration resume -c prod --reason hurry --dry-run --quiet-period 3h", "may lose access unnoticed")
+	u.prints(0, "migration resume -c prod --reason hurry --yes --quiet-period 3h", "about 3h left")
 	u.prints(0, "migration back -c prod --reason latency --yes")
 	u.prints(0, "migration status -c prod", "back")
 	u.ok(u.run(migration("abort", "--reason", "enough", "--yes")...))

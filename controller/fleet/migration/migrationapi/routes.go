@@ -57,9 +57,9 @@ func (s api) spec(cluster string, b MigrationBody) (migration.Spec, error) {
 	if s.isTrial && b.Quiet == "" {
 		b.Quiet = "0s"
 	}
-	quiet, err := duration.Parse(cmp.Or(b.Quiet, "24h"))
+	quiet, err := parseQuiet(cmp.Or(b.Quiet, "24h"))
 	if err != nil {
-		return migration.Spec{}, fault.New(fault.Invalid, "bad-quiet", "quiet: %q is not a time span", b.Quiet).Do("write it like 24h")
+		return migration.Spec{}, err
 	}
 	spec := migration.Spec{Cluster: cluster, Goal: cmp.Or(b.Goal, migration.MutualTLS), VerifyEndpoints: b.VerifyEndpoints, ByRack: b.ByRack,
 		Quiet: quiet.Truncate(time.Millisecond)}
@@ -84,14 +84,30 @@ type MigrationResume struct {
 	MigrationControl
 	AllowClients []string `json:"allowClients,omitempty" maxItems:"256" example:"10.1.0.0/16" doc:"addresses or networks that do not block the next pass, or all"`
 	Restart      []string `json:"restart,omitempty" maxItems:"1000" example:"n3" doc:"short names of nodes to restart once more"`
+	Quiet        string   `json:"quiet,omitempty" maxLength:"32" example:"2h" doc:"a shorter quiet period for the rest of the migration"`
 }
 
-func (b MigrationControl) command() *clusterv1.SetMigration {
-	return &clusterv1.SetMigration{Reason: b.Reason}
+func (b MigrationControl) command() (*clusterv1.SetMigration, error) {
+	return &clusterv1.SetMigration{Reason: b.Reason}, nil
 }
 
-func (b MigrationResume) command() *clusterv1.SetMigration {
-	return &clusterv1.SetMigration{Reason: b.Reason, AllowClients: b.AllowClients, Restart: b.Restart}
+func (b MigrationResume) command() (*clusterv1.SetMigration, error) {
+	c := &clusterv1.SetMigration{Reason: b.Reason, AllowClients: b.AllowClients, Restart: b.Restart}
+	if b.Quiet == "" {
+		return c, nil
+	}
+
+	quiet, err := parseQuiet(b.Quiet)
+	c.QuietMs = new(quiet.Milliseconds())
+	return c, err
+}
+
+func parseQuiet(text string) (time.Duration, error) {
+	quiet, err := duration.Parse(text)
+	if err != nil {
+		return 0, fault.New(fault.Invalid, "bad-quiet", "quiet: %q is not a time span", text).Do("write it like 24h")
+	}
+	return quiet, nil
 }
 
 func operation(id, method, path, summary string) huma.Operation {
@@ -183,7 +199,7 @@ func (s api) begin(ctx context.Context, spec migration.Spec, planHash, reason st
 
 // verb registers the route of a verb. A verb with effects needs a confirmation.
 func verb[B interface {
-	command() *clusterv1.SetMigration
+	command() (*clusterv1.SetMigration, error)
 }](s api, verb, summary string, effects ...string) {
 	id := verb + "Migration"
 	rest.Handle(s.API, operation(id, http.MethodPost, "/{migration}:"+verb, summary), "migration:"+verb,
@@ -192,7 +208,11 @@ func verb[B interface {
 			rest.Created
 			Body B
 		}) (*rest.One[Migration], error) {
-			c := in.Body.command()
+			c, err := in.Body.command()
+			if err != nil {
+				return nil, err
+			}
+
 			c.Migration, c.Verb = in.name(), verb
 			if err := rest.Effect(s.migrations.Set(ctx, c, rest.Actor(ctx))); err != nil {
 				return nil, err
@@ -202,7 +222,14 @@ func verb[B interface {
 	if len(effects) > 0 {
 		// The ETag is no use as the version: each health request changes it, so a confirmation would soon be stale.
 		s.Dangerous(rest.Danger{Effects: effects, Describe: func(ctx context.Context, c *rest.Call, p *plan.Plan) error {
-			if slices.Contains(rest.BodyOf[B](c).command().AllowClients, "all") {
+			command, err := rest.BodyOf[B](c).command()
+			if err != nil {
+				return err
+			}
+			if command.QuietMs != nil {
+				p.Add("all remaining quiet periods get shorter, so a client that connects more rarely may lose access unnoticed")
+			}
+			if slices.Contains(command.AllowClients, "all") {
 				p.Add("the next pass checks no client, however many there are: each one that is not ready for it loses access")
 			}
 

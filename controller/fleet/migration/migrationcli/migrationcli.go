@@ -57,14 +57,16 @@ func listCommand(a *cli.App) *cobra.Command {
 
 func resumeCommand(a *cli.App) *cobra.Command {
 	var clients, nodes []string
+	var quiet string
 	c := verbCommand(a, "resume", "Let a migration go on, allow clients, or restart a node once more",
 		"  csm migration resume -c prod-eu --reason 'hook is fixed'\n"+
 			"  csm migration resume -c prod-eu --allow-client 10.1.2.3 --reason 'retired job'\n"+
 			"  csm migration resume -c prod-eu --restart n3 --reason 'plaintext link'",
 		func(name string, c api.MigrationControl) op.Request[api.Migration] {
-			return op.ResumeMigration(name, api.MigrationResume{Reason: c.Reason, AllowClients: clients, Restart: nodes})
+			return op.ResumeMigration(name, api.MigrationResume{Reason: c.Reason, AllowClients: clients, Restart: nodes, Quiet: quiet})
 		})
 	c.Flags().StringSliceVar(&clients, "allow-client", []string{}, "address or network of clients that do not block the next pass, or all")
+	c.Flags().StringVar(&quiet, "quiet-period", "", "shorten the present quiet period and all later ones to this")
 	c.Flags().StringSliceVar(&nodes, "restart", []string{}, "restart this node once more, so that its links are dialled again")
 	return c
 }

@@ -228,9 +228,13 @@ func (x *securing) resume() error {
 	quiet, _ := duration.Parse(x.body.Quiet) // an invalid one is zero
 	pending := func(name string) bool { return stateOf(x.m.Secure.Stages, name) == "pending" }
 	skipped := func(name string) bool { return stateOf(x.m.Secure.Stages, name) == "skipped" }
+	if x.body.Quiet != "" && quiet.Seconds() < x.m.QuietSeconds {
+		return fault.New(fault.Refused, "migration-blocked", "%s has a longer quiet period", id).
+			Do("shorten it with `%s --quiet-period %s --reason ...`", commandFor(x.m, "resume"), x.body.Quiet)
+	}
 	if x.body.Quiet != "" && quiet.Seconds() != x.m.QuietSeconds || slices.ContainsFunc(x.body.Skip, pending) || slices.ContainsFunc(x.body.Add, skipped) ||
 		len(x.body.Windows) > 0 && !slices.Equal(x.body.Windows, x.m.Secure.Windows) {
-		return fault.New(fault.Refused, "migration-blocked", "%s began with another --skip, --add, --quiet-period or --window", id).
+		return fault.New(fault.Refused, "migration-blocked", "%s has another --skip, --add, --quiet-period or --window", id).
 			Do("leave the flag out, or run `%s --reason 'new plan'` first; the finished stages stay", commandFor(x.m, "abort"))
 	}
 	if x.out.dir != "" {

@@ -71,6 +71,9 @@ func picture(m api.Migration) ringview.View {
 	if m.Back {
 		v.About = "the way back"
 	}
+	if m.Estimate != nil {
+		v.About = m.Estimate.Text
+	}
 	places := map[string]ringview.Place{"gated": ringview.Now, "running": ringview.Now, "done": ringview.Over}
 	for i, p := range m.Passes {
 		position := i + 1

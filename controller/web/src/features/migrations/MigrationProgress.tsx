@@ -72,6 +72,7 @@ export function MigrationProgress({ migration }: { migration: Migration }) {
       description={
         <>
           {migration.reason} · started by {actorName(migration.creator)} <Time value={migration.createTime} />
+          {migration.estimate && ` · ${migration.estimate.text}`}
         </>
       }
       actions={
@@ -80,6 +81,7 @@ export function MigrationProgress({ migration }: { migration: Migration }) {
           <TakeOver migration={migration} />
           <Passwords migration={migration} />
           <AllowClients migration={migration} />
+          <ShortenWatch migration={migration} />
           {verbs.map(({ verb, label, operation, offered, effect }) => (
             <Action<`${typeof verb}Migration`>
               key={verb}
@@ -172,6 +174,28 @@ function AllowClients({ migration: { name, cluster, awaits, plaintextClients } }
         'resume',
         ['-c', lastId(cluster)],
         ...splitList(clients).map((client): Word => ['--allow-client', client]),
+        ['--reason', reason],
+      ]}
+    />
+  )
+}
+
+function ShortenWatch({ migration: { name, cluster, awaits } }: { migration: Migration }) {
+  return (
+    <Action
+      operation={api.resumeMigration}
+      name={name}
+      label="Shorten the watch"
+      small
+      hidden={!awaits?.some(({ code }) => code === 'quiet-period')}
+      description="The time that CSM has already watched the clients counts."
+      fields={[{ key: 'quiet', label: 'Quiet period', initial: '1h', required: true }, reasonField]}
+      body={({ quiet, reason = '' }) => ({ quiet, reason })}
+      command={({ quiet, reason }) => [
+        'migration',
+        'resume',
+        ['-c', lastId(cluster)],
+        ['--quiet-period', quiet],
         ['--reason', reason],
       ]}
     />

@@ -1,0 +1,162 @@
+package migration
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// assumedRestart stands for one node's restart and its checks, until the run has timed one.
+const assumedRestart = 2 * time.Minute
+
+// MigrationEstimate says how long a migration still needs if nothing holds it. It leaves out windows, repairs and people.
+type MigrationEstimate struct {
+	Seconds        float64 `json:"seconds" doc:"the remaining restarts, one after the other, and quiet periods"`
+	RestartSeconds float64 `json:"restartSeconds" doc:"the mean of the timed restarts, or an assumption if there are none"`
+	TimedRestarts  int     `json:"timedRestarts"`
+	Text           string  `json:"text" example:"about 26h left; a restart has taken 3m"`
+}
+
+// timeRestart counts a restart that has just ended, from its permission. A restart by hand has none.
+func (r *run) timeRestart(f facts, m *member) {
+	if f.watchesTogether && m.Until != 0 {
+		r.Timed++
+		r.TimedMs += f.now.Add(restartPermitTTL).UnixMilli() - m.Until
+	}
+}
+
+// describeTime gives the total of a plan.
+func (r *run) describeTime(f facts, restarts int) string {
+	restarting, periods := time.Duration(restarts)*assumedRestart, r.quietPeriodsLeft(f)
+	total := restarting + time.Duration(periods)*r.Spec.Quiet
+	if total == 0 {
+		return "no restart to wait for"
+	}
+
+	text := r.roughly(total)
+	switch {
+	case periods == 1:
+		text += ", with a quiet period of " + exactly(r.Spec.Quiet)
+	case periods > 1:
+		text += fmt.Sprintf(", with %d quiet periods of %s", periods, exactly(r.Spec.Quiet))
+	}
+
+	if restarts > 0 {
+		text += ", if a restart takes " + cli.Span(assumedRestart)
+	}
+	if restarts > 0 && len(r.Spec.Windows) > 0 {
+		text += ", plus the time outside your windows"
+	}
+	return text
+}
+
+func (r *run) roughly(d time.Duration) string {
+	if r.Spec.ByRack {
+		return "at most about " + inHours(d)
+	}
+	return "about " + inHours(d)
+}
+
+// inHours does not cut a span down to whole days.
+func inHours(d time.Duration) string {
+	if d < 2*time.Hour {
+		return cli.Span(d)
+	}
+	return exactly(d.Round(time.Hour))
+}
+
+func exactly(d time.Duration) string {
+	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
+}
+
+// estimate returns nil for a rollback, and when only the last checks are left.
+func (r *run) estimate(f facts, waits []Reason) *MigrationEstimate {
+	if r.Back || r.Ended != 0 {
+		return nil
+	}
+
+	each, basis := assumedRestart, ", if a restart takes "
+	if r.Timed > 0 {
+		each, basis = time.Duration(r.TimedMs/int64(r.Timed))*time.Millisecond, "; a restart has taken "
+	}
+
+	left := time.Duration(r.restartsLeft())*each + time.Duration(r.quietPeriodsLeft(f))*r.Spec.Quiet
+	if slices.ContainsFunc(waits, isQuietPeriod) {
+		left -= time.Duration(r.Listed-r.Watched) * time.Millisecond
+	}
+	if left <= 0 {
+		return nil
+	}
+	return &MigrationEstimate{Seconds: left.Seconds(), RestartSeconds: each.Seconds(), TimedRestarts: r.Timed,
+		Text: r.roughly(left) + " left" + basis + cli.Span(each)}
+}
+
+func (r *run) restartsLeft() (restarts int) {
+	for _, m := range r.members {
+		if !m.Done {
+			restarts++
+		}
+		for pass := r.Level + 1; pass <= r.Spec.lastPass(); pass++ {
+			if r.Spec.Goal == Restart || *r.settingsAt(m, pass-1) != *r.settingsAt(m, pass) {
+				restarts++
+			}
+		}
+	}
+	return restarts
+}
+
+// quietPeriodsLeft foresees the watches that planWatch will ask for. One that has begun counts.
+func (r *run) quietPeriodsLeft(f facts) (periods int) {
+	if r.Spec.Quiet == 0 {
+		return 0
+	}
+
+	for pass := r.Level + 1; pass <= r.Spec.lastPass(); pass++ {
+		if r.impactOnClients(r.members, pass-1, pass) != (clientImpact{}) {
+			periods++
+		}
+	}
+	if r.Secure == nil {
+		return periods
+	}
+
+	forLogins, showsRoles := r.loginPeriodsLeft(f)
+	awaitsRetire := r.Secure.runs(StageRetire) && !r.Secure.RetiresAgain && !r.Secure.RolesFinished
+	if awaitsRetire && !showsRoles && !r.hasSeenAllRoles(f) {
+		periods++
+	}
+	return periods + forLogins
+}
+
+// loginPeriodsLeft counts those within the pass that turns on logins. showsRoles is true if they will have a canary in each data centre.
+func (r *run) loginPeriodsLeft(f facts) (periods int, showsRoles bool) {
+	isWaived := r.Level == tlschange.Require && slices.Contains(r.Allowed, allClients)
+	if !r.Secure.runs(StageLogins) || isWaived {
+		return 0, false
+	}
+
+	var withCanary, single, inPods int
+	for name, d := range r.datacenters(f) {
+		switch {
+		case len(d.Open) == 0 || slices.Contains(r.Secure.Cleared, name):
+		case f.isPod(d.Open[0]):
+			inPods++
+		case len(d.Open)+len(d.Canaries) == 1:
+			single++
+		default:
+			withCanary++
+		}
+	}
+
+	if !f.watchesTogether {
+		return withCanary + single, withCanary > 0 && single+inPods == 0
+	}
+	if single+inPods > 0 && !r.lastPassHasWatch() {
+		periods++
+	}
+	return periods + min(withCanary, 1), withCanary > 0 && inPods == 0
+}
