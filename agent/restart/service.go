@@ -167,14 +167,20 @@ func (r *Runner) describeLoss(lost selfcheck.Result) string {
 }
 
 // whyDriversAway holds the next restart while drivers may still count this node as down. They would lose two nodes at once.
+// A single node waits only for clients that it can list: the next gate must see them, or it would cut them off.
 func (r *Runner) whyDriversAway(v View) string {
 	s := r.Step.Service
 	wasListed := slices.Contains(s.Worked, selfcheck.Query)
 	hadNoClients := wasListed && len(s.Clients) == 0 || !r.inst.NativeTransport
-	if v.Alone || hadNoClients || v.Now.Sub(s.Working) >= driversBackWithin {
+	if hadNoClients || v.Now.Sub(s.Working) >= driversBackWithin {
 		return ""
 	}
-	if !wasListed || v.Checked.Clients == nil {
+
+	isBlind := !wasListed || v.Checked.Clients == nil
+	if isBlind && v.Alone {
+		return ""
+	}
+	if isBlind {
 		return fmt.Sprintf("the agent cannot list the clients, so it gives them %s to reconnect", driversBackWithin)
 	}
 

@@ -117,6 +117,17 @@ func TestTheNextRestartWaitsForTheDrivers(t *testing.T) {
 	}
 }
 
+func TestASingleNodeWaitsForTheDriversThatItCanList(t *testing.T) {
+	n := restartedAfter(t, map[string]int{"127.0.0.1 (cqlsh)": 2}, answersQuery)
+	n.view.Alone = true
+
+	n.checked(time.Second, map[string]int{}, answersQuery)
+	n.expect("RESTARTING", "clients to reconnect: 127.0.0.1 (cqlsh)")
+
+	n.checked(time.Second, nil, answersQuery)
+	n.expect("DONE", "")
+}
+
 func TestHostNamesAreTriedBeforeCassandraVerifiesThem(t *testing.T) {
 	n := newNode(t, "listen_address: localhost\n", "")
 	n.view.Check = func() {}

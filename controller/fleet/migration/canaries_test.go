@@ -114,7 +114,8 @@ func TestTheStatusCorrectsTheTimeFromTheRestartsSoFar(t *testing.T) {
 	}
 
 	r.stuckAt("needs your passwords", "n1 n2 n3")
-	want := migration.MigrationEstimate{Seconds: 48*3600 + 6*10, RestartSeconds: 10, TimedRestarts: 3, Text: "about 48h left; a restart has taken 10s"}
+	want := migration.MigrationEstimate{Seconds: 48*3600 + 6*10, RestartSeconds: 10, TimedRestarts: 3,
+		Text: "about 48h left once you have acted; a restart has taken 10s"}
 	if got := *r.status().Estimate; got != want {
 		t.Errorf("after one pass: got %+v, want %+v", got, want)
 	}

@@ -77,7 +77,7 @@ func (s step) refusedClients() (out []Reason) {
 
 	for _, c := range s.recentClients(s.clients(), s.consent()) {
 		if c.TLS == "" && s.impact.plaintext {
-			out = append(out, clientReason(c, "plaintext-client", "connects in plaintext", "move it to TLS with a certificate"))
+			out = append(out, clientReason(c, "plaintext-client", "connects in plaintext", "move it to TLS with a certificate, or close it"))
 		} else if c.TLS != "" && s.impact.tls != "" {
 			out = append(out, clientReason(c, "tls-client", "connects with TLS", s.impact.tls))
 		}

@@ -91,8 +91,13 @@ func (r *run) estimate(f facts, waits []Reason) *MigrationEstimate {
 	if left <= 0 {
 		return nil
 	}
+
+	text := r.roughly(left) + " left"
+	if slices.ContainsFunc(waits, func(x Reason) bool { return x.NeedsPerson }) {
+		text += " once you have acted"
+	}
 	return &MigrationEstimate{Seconds: left.Seconds(), RestartSeconds: each.Seconds(), TimedRestarts: r.Timed,
-		Text: r.roughly(left) + " left" + basis + cli.Span(each)}
+		Text: text + basis + cli.Span(each)}
 }
 
 func (r *run) restartsLeft() (restarts int) {

@@ -56,7 +56,7 @@ func TestTheQuietPeriodCountsOnlyWatchedTime(t *testing.T) {
 	r.nodes[0].clientsUnseen = ""
 	r.until("watching the clients")
 	r.w.Log.Clock.Advance(time.Hour) // the controllers were away
-	r.stuckAt("watching the clients for 12m0s before pass 1", "")
+	r.stuckAt("watching the clients for 12m before pass 1", "")
 	for range 3 {
 		r.w.Log.Clock.Advance(5 * time.Minute)
 		r.turn()

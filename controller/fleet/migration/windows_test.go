@@ -74,7 +74,7 @@ func TestAQuietPeriodGoesOnOutsideTheWindow(t *testing.T) {
 	r.spec.Quiet = 12 * time.Minute
 	r.openWindowIn(2 * time.Hour)
 	r.start()
-	r.stuckAt("watching the clients for 12m0s", "")
+	r.stuckAt("watching the clients for 12m ", "")
 
 	for range 3 {
 		r.w.Log.Clock.Advance(5 * time.Minute)

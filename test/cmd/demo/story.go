@@ -59,7 +59,7 @@ func (d *demo) secure(ctx context.Context) error {
 	both.Go(func() error {
 		return d.enter(ctx, "csm cluster secure shop --app shop --quiet-period 0s --yes",
 			`^Plan for`, `^  restarts: 6`, `running, phase \d`, `n\d: restarting$`,
-			`^shop is secured`, `refused plaintext on the internode port`, `refused a query without permission`)
+			`^shop is secured\.$`, `refused plaintext on the internode port`, `refused a query without permission`)
 	})
 	return both.Wait()
 }
@@ -108,8 +108,8 @@ func (d *demo) refuseStrangers(context.Context) error {
 	d.heading("3. Try to get in as a stranger, with an ordinary driver.")
 
 	for _, stranger := range d.Strangers(d.tls, "shop", d.password) {
-		if plainring.Connects(stranger.Driver) == nil {
-			return fmt.Errorf("%s got in", stranger.Name)
+		if err := stranger.CheckRefused(); err != nil {
+			return err
 		}
 		d.result("refused: " + stranger.Name)
 	}
@@ -123,7 +123,7 @@ func (d *demo) refuseStrangers(context.Context) error {
 func (d *demo) renewWithoutLeader(ctx context.Context) error {
 	d.heading("4. Kill the leader of the controllers, and renew a certificate without it.")
 	node := d.Ring.Nodes[0]
-	process := node.Process()
+	process, sent := node.Process(), d.load.Count()
 	_, before, err := servedBy(ctx, node)
 	if err != nil {
 		return err
@@ -151,10 +151,12 @@ func (d *demo) renewWithoutLeader(ctx context.Context) error {
 		return errors.New("n1 still serves its old certificate")
 	case !process.Running():
 		return errors.New("n1 has restarted for its renewal")
+	case d.load.Count() == sent:
+		return errors.New("the application got no answer during the renewal")
 	}
 
 	d.say("$ %s", command)
-	d.result(after + "    # a new one, and Cassandra has not restarted")
+	d.result(after + "    # was …" + before[len(before)-6:] + "; Cassandra has not restarted")
 	return leader.Start() // for those who go on to explore
 }
 

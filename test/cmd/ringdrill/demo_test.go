@@ -11,13 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
-// TestTheWholePath runs the demonstration with the programs as they are built: controllers, agents, a real ring under
-// load, every node renewed and proved by a neighbour, and every scenario of what must not happen.
-func TestTheWholePath(t *testing.T) {
-	tier.Full(t) // `make test-e2e` ends with `make run`, which is the same
-	demonstrate(t, "renewal", "")
-}
-
 // TestARootIsChangedUnderLoad replaces the root of a real ring of two data centres while things break, with a load that
 // must not lose a query.
 func TestARootIsChangedUnderLoad(t *testing.T) {

@@ -52,7 +52,7 @@ func (d *drill) checkRing(ctx context.Context) error {
 	d.check(len(d.Restarts()) == 10, "each node restarted three times, and n3 once more for the middlebox")
 	d.check(d.Ring.WaitUp(ctx) == nil, "every node sees every node up")
 	for _, stranger := range d.Strangers(d.tls, "shop", d.passwords["shop"]) {
-		d.check(refused(stranger.Driver), "%s is refused", stranger.Name)
+		d.check(stranger.CheckRefused() == nil, "%s is refused", stranger.Name)
 	}
 	d.check(plainring.Exec(d.as("admin"), `CREATE ROLE second WITH SUPERUSER = true`) == nil, "the saved password is a superuser's")
 	d.check(!refused(d.as("shop")) && plainring.Exec(d.as("shop"), `DELETE FROM system_auth.roles WHERE role = 'second'`) != nil,

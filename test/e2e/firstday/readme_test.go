@@ -60,8 +60,12 @@ func (m *machine) startTrial(allow string) (controller, agent *terminal) {
 
 // secureStockCassandra runs the README's three commands, and returns the terminal of the last one.
 func (m *machine) secureStockCassandra(flags string) *terminal {
-	n := m.ring.Nodes[0]
 	m.startCassandra()
+	return m.secureRunningCassandra(flags)
+}
+
+func (m *machine) secureRunningCassandra(flags string) *terminal {
+	n := m.ring.Nodes[0]
 	m.t.Cleanup(func() { // a Cassandra that the agent has restarted is no child of the test
 		if inst, _, err := (cassandra.Options{}).Read(n.Config); err == nil && inst.Process.PID != 0 {
 			_ = syscall.Kill(inst.Process.PID, syscall.SIGKILL)

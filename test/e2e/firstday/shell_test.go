@@ -17,12 +17,20 @@ func (m *machine) installCqlsh() {
 	m.env = append(m.env, "PATH="+programs.Dir(m.t)+":"+cqlsh+":"+os.Getenv("PATH"))
 }
 
-func TestOneCommandOpensCqlshAndOneUndoesAllRuns(t *testing.T) {
+func TestATrialWaitsForCqlshOpensItAndUndoesAllRuns(t *testing.T) {
 	fullOnly(t)
 	m := newStockMachine(t, 1)
 	m.installCqlsh()
 
-	m.secureStockCassandra(" --skip audit").exits(0)
+	m.startCassandra()
+	forgotten := m.open("cqlsh " + m.ring.Hosts()[0])
+	forgotten.await("cqlsh> ")
+
+	securing := m.secureRunningCassandra(" --skip audit")
+	securing.await("plaintext-client|connects in plaintext")
+	forgotten.press("exit\n")
+	securing.exits(0)
+
 	m.open("csm cluster secure dev --yes").exits(0)
 	if got := m.open("csm db shell -- -e 'LIST ROLES'").exits(0); !strings.Contains(got, "admin") {
 		t.Errorf("the roles: got %q, want admin among them", got)

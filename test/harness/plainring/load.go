@@ -124,6 +124,13 @@ func (l *Load) ObserveQuery(_ context.Context, q gocql.ObservedQuery) {
 	}
 }
 
+// Count returns how many queries have ended so far.
+func (l *Load) Count() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.Sent
+}
+
 // Stop ends the queries, and returns their count.
 func (l *Load) Stop() Tally {
 	l.cancel()

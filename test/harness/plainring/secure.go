@@ -7,8 +7,10 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 )
@@ -74,6 +76,18 @@ func (s *System) Login(config *tls.Config, role, password string) *gocql.Cluster
 type Stranger struct {
 	Name   string
 	Driver *gocql.ClusterConfig
+}
+
+// CheckRefused fails if the stranger gets in. It also fails after a timeout, because silence is no refusal.
+func (x Stranger) CheckRefused() error {
+	began := time.Now()
+	switch err := Connects(x.Driver); {
+	case err == nil:
+		return fmt.Errorf("%s got in", x.Name)
+	case time.Since(began) >= x.Driver.ConnectTimeout:
+		return fmt.Errorf("%s got no answer: %w", x.Name, err)
+	}
+	return nil
 }
 
 // Strangers returns clients that each lack one thing of a working login.

@@ -72,17 +72,19 @@ func savedLogin(file, role string) (api.RingLogin, error) {
 	saved, err := migrationcli.ReadPasswords(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return api.RingLogin{}, fault.New(fault.Invalid, "usage", "there is no file %s", file).
-			Do("name the file that `csm cluster secure` wrote with --passwords, or ask for temporary access with --role")
+			Do("name the file from the first `csm cluster secure` with --passwords, or ask for temporary access with --role")
 	}
 	if err != nil {
 		return api.RingLogin{}, fault.Wrap(err, fault.Invalid, "bad-passwords", "cannot use %s", file).Do("name another with --passwords")
 	}
 
-	if saved.Superuser != nil && (role == "" || role == saved.Superuser.Role) {
-		return *saved.Superuser, nil
+	logins := saved.Applications
+	if saved.Superuser != nil {
+		logins, role = append(logins, *saved.Superuser), cmp.Or(role, saved.Superuser.Role)
 	}
-	for _, login := range saved.Applications {
-		if login.Role == role {
+	for _, login := range logins {
+		isComplete := login.Role != "" && login.Password != ""
+		if login.Role == role && isComplete {
 			return login, nil
 		}
 	}
@@ -133,8 +135,15 @@ func runningNode(s *cli.Session, cluster string) (bundlefile.Address, error) {
 	}
 
 	for _, n := range nodes {
-		if n.State == "active" && n.Instance.Running {
-			host := bundlefile.Host(slices.Concat(n.Names.DNS, n.Names.IPs), n.Instance.RpcAddress, n.Instance.BroadcastAddress)
+		isPlaintext := slices.ContainsFunc(n.Instance.Findings, func(f api.Finding) bool { return f.Code == "cql-plaintext" })
+		host := bundlefile.Host(slices.Concat(n.Names.DNS, n.Names.IPs), n.Instance.RpcAddress, n.Instance.BroadcastAddress)
+
+		switch {
+		case n.State != "active" || !n.Instance.Running:
+		case isPlaintext:
+			return bundlefile.Address{}, fault.New(fault.Refused, "cql-plaintext", "%s has no TLS for clients", resource.Short(n.Name)).
+				Do("run cqlsh itself, or first `csm cluster secure %s`", resource.Last(cluster))
+		default:
 			return bundlefile.Address{Host: host, Port: strconv.Itoa(n.Instance.NativePort)}, nil
 		}
 	}

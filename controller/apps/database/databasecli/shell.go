@@ -63,7 +63,7 @@ func shell(a *cli.App) *cobra.Command {
 
 func (x cqlsh) withTemporaryAccess() error {
 	if err := x.NeedReason(); err != nil {
-		return err
+		return fault.From(err).Do("add --reason to ask for temporary access, or --passwords FILE to use a saved password")
 	}
 
 	x.Wait = true

@@ -52,10 +52,24 @@ func TestPlaintextDoesNotDegradeATrial(t *testing.T) {
 
 func TestTheShellLogsInWithASavedPassword(t *testing.T) {
 	t.Parallel()
-	u, _ := newStockNode(t, true)
+	u, agent := newStockNode(t, true)
 	u.file("saved.json", `{"superuser": {"role": "admin", "password": "first"}, "applications": [{"role": "shop", "password": "second"}]}`)
 	u.must(os.Chmod(u.file("cqlsh", "#!/bin/sh\ncd \"${2%/*}\" && cat cqlshrc credentials ca.crt key\n"), 0o700))
 	const shell = "db shell -c dev --cqlsh ~/cqlsh "
+
+	u.prints(3, shell+"--passwords ~/saved.json", "no TLS")
+	agent.Instance.Findings = nil
+	agent.Report()
+
+	for content, want := range map[string]string{
+		`{"superuser": {"role": "admin"}}`: "no password of admin",
+		`{"superuser": {"role": "adm`:      "cut off",
+		"{\n// note\n}":                    "line 2",
+		`{"note": "mine"}`:                 "must have only",
+		"\xff\xfe{\x00}\x00":               "no password of a superuser",
+	} {
+		u.prints(2, shell+"--passwords "+u.file("edited.json", content), want)
+	}
 
 	u.prints(2, shell, "dev-passwords.json", "--role")
 	u.prints(2, shell+"--passwords ~/saved.json --role billing", "no password of billing")

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -15,6 +16,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -103,12 +106,28 @@ func ReadPasswords(file string) (saved api.RingLogins, err error) {
 		return saved, err
 	}
 
-	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(data, []byte("\ufeff"))))
+	data, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), data) // Windows PowerShell writes UTF-16
+	if err != nil {
+		return saved, err
+	}
+
+	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
-	if decoder.Decode(&saved) != nil { // its message may quote a password
-		return api.RingLogins{}, errors.New("it is not the JSON that `csm cluster secure` writes")
+	if err := decoder.Decode(&saved); err != nil {
+		return api.RingLogins{}, describeJSONError(data, err)
 	}
 	return saved, nil
+}
+
+// describeJSONError replaces the decoder's message, which may quote a password.
+func describeJSONError(data []byte, err error) error {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return fmt.Errorf("line %d is not valid JSON", 1+bytes.Count(data[:syntax.Offset], []byte("\n")))
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return errors.New("it is empty or cut off")
+	}
+	return errors.New(`it must have only "superuser" and a list "applications", each login with the texts "role" and "password"`)
 }
 
 // read replaces saved by the file's content. A missing file has no passwords.

@@ -59,16 +59,25 @@ func rollBackAll(s *cli.Session) error {
 		return err
 	}
 
-	for i, m := range runs {
-		raw, err := undo(s, &m)
+	var m api.Migration
+	var raw json.RawMessage
+	for i := range runs {
+		m = runs[i]
+		if raw, err = undo(s, &m); err == nil && m.State == "rolled-back" {
+			continue
+		}
+
+		if older := len(runs) - 1 - i; older > 0 {
+			s.Say("warning: older runs that stay in force until you run this command again: %d", older)
+		}
 		if err != nil {
 			return err
 		}
-		if m.State != "rolled-back" || i == len(runs)-1 {
-			return outcome(s, m, raw)
-		}
+		return outcome(s, m, raw)
 	}
-	return nil
+
+	s.Say("All runs are undone. If that has ended the logins and CSM keeps running, run `csm db disconnect -c %s`.", resource.Last(cluster))
+	return outcome(s, m, raw)
 }
 
 func changesSettings(m api.Migration) bool {
@@ -85,8 +94,7 @@ func undoing(cluster string, runs []api.Migration) cli.Change {
 
 	c.Effects = append(c.Effects,
 		"the cluster ends with the settings that it had before, which may be plaintext without logins; the roles stay",
-		"CSM no longer requires the protections that these runs turned on",
-		"if that ends the logins and CSM is to keep running, run `csm db disconnect` afterwards")
+		"CSM no longer requires the protections that these runs turned on")
 	return c
 }
 

@@ -229,7 +229,8 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 			}
 		}
 		if stateOf(result.Stages, "encryption") == "done" {
-			out.add("To open cqlsh: %s", cli.ShellWords(x.withFlags([]string{"csm", "db", "shell", "-c", id}, "context", "tenant", "passwords")...))
+			shell := x.withFlags([]string{"csm", "db", "shell", "-c", id, "--passwords", x.file}, "context", "tenant")
+			out.add("To open cqlsh: %s", cli.ShellWords(shell...))
 		}
 		out.add("Move the passwords in %s to a safe place. CSM has no copy.", x.file)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
@@ -32,8 +33,13 @@ func show(s *cli.Session, m api.Migration, raw json.RawMessage, verb string) err
 func follow(s *cli.Session, m *api.Migration, raw *json.RawMessage, again string, needsUser func(api.Migration) bool, out *destination) error {
 	name := m.Name
 	return s.Show(cli.Followed{Collection: rolloutcli.CollectionOf(name), Again: again,
-		Read: func(ctx context.Context) error { return cli.Refresh(ctx, s, op.GetMigration(name), m, raw) },
-		Raw:  func() json.RawMessage { return *raw },
+		Read: func(ctx context.Context) error {
+			before := slices.Clone(m.Awaits)
+			err := cli.Refresh(ctx, s, op.GetMigration(name), m, raw)
+			m.Awaits = steadyWaits(before, m.Awaits)
+			return err
+		},
+		Raw: func() json.RawMessage { return *raw },
 		View: func(time.Time) ringview.View {
 			v := picture(out.advise(*m))
 			if needsUser(*m) {
@@ -45,6 +51,15 @@ func follow(s *cli.Session, m *api.Migration, raw *json.RawMessage, again string
 		Running: func() error {
 			return fault.New(fault.Running, "still-running", "%s is still running", resource.Last(name)).Do("see `%s`", again)
 		}})
+}
+
+// steadyWaits keeps showing a client while the agents only check whether it is still there.
+func steadyWaits(before, now []api.Reason) []api.Reason {
+	isChecking := len(now) == 1 && now[0].Code == "checking"
+	if isChecking && slices.ContainsFunc(before, func(r api.Reason) bool { return r.Except != "" }) {
+		return before
+	}
+	return now
 }
 
 // outcome returns the error, and so the exit code, for a migration that has stopped running.
@@ -78,7 +93,7 @@ func picture(m api.Migration) ringview.View {
 	for i, p := range m.Passes {
 		position := i + 1
 		if m.Back {
-			position = len(m.Passes) - i
+			position, p.Title = len(m.Passes)-i, "undo: "+p.Title
 		}
 		v.Steps = append(v.Steps, ringview.Step{Name: fmt.Sprintf("%d %s", position, p.Title), At: places[p.State]})
 	}
