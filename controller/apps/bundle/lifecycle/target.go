@@ -104,8 +104,7 @@ func contactPoints(nodes []fleet.NodeFacts, datacenter string) (string, []bundle
 	datacenter = cmp.Or(datacenter, known[0])
 	var out []bundlefile.Address
 	for _, n := range nodes {
-		host := bundlefile.Host(n.Names.All(), n.Instance.BroadcastRpcAddress, n.Instance.RpcAddress)
-		if n.Instance.Datacenter == datacenter && host != "" && len(out) < maxContactPoints {
+		if host := hostOf(n); n.Instance.Datacenter == datacenter && host != "" && len(out) < maxContactPoints {
 			out = append(out, bundlefile.Address{Host: host, Port: strconv.Itoa(int(n.Instance.NativePort))})
 		}
 	}
@@ -114,6 +113,10 @@ func contactPoints(nodes []fleet.NodeFacts, datacenter string) (string, []bundle
 			Do("use one of: %.300s", strings.Join(known, ", "))
 	}
 	return datacenter, out, nil
+}
+
+func hostOf(n fleet.NodeFacts) string {
+	return bundlefile.Host(n.Names.All(), n.Instance.BroadcastRpcAddress, n.Instance.RpcAddress)
 }
 
 func warningsOf(g gateway.Gateway, nodes []fleet.NodeFacts) (warnings []string) {
