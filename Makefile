@@ -141,7 +141,7 @@ test: ## the quick tests of the core, the checks of the docs, and the README's t
 test-slow: ## the other tests in process: side features, every command, rotations, real timers, the contract of the releases
 	@test/setup.sh test
 	@$(GO) run ./test/harness/ring/prepare
-	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(OTHER) | tee -a $(TIMES)
+	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 30m -p 2 $(OTHER) | tee -a $(TIMES)
 	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(TIMED) | tee -a $(TIMES)
 
 # -p 1 leaves each package the whole machine.

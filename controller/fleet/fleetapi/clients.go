@@ -60,7 +60,7 @@ func (s *api) healthRoutes() {
 		}) (*rest.Body[RingHealth], error) {
 			h, err := s.Fleet.Health(ctx, in.Name())
 			out := RingHealth{Name: in.Name(), RingHealth: h, Held: []Held{}}
-			weighed := h.Weigh(ring.Need{Look: h.Look})
+			weighed := h.Weigh(ring.Need{Look: h.Look, NoRepairs: true}) // scripts ask this before restarts of their own
 			for _, m := range h.Members {
 				if why := weighed.Holds(m.Node); m.Node != "" && len(why) > 0 {
 					for i, x := range why {

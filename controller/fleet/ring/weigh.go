@@ -30,6 +30,8 @@ type Need struct {
 	Probe bool
 	// Without lists the host IDs of members that need not report, because they are down and the caller tolerates that.
 	Without []string
+	// NoRepairs lets a repair on any member hold every node.
+	NoRepairs bool
 }
 
 func (n Need) isStrict() bool { return n.Look > 0 || !n.After.IsZero() || n.Probe }
@@ -54,7 +56,7 @@ func (h RingHealth) Weigh(need Need) Weighed {
 	w := Weighed{need: need, nodes: make(map[string]*MemberHealth, len(h.Members))}
 	for i := range h.Members {
 		m := &h.Members[i]
-		if h.bearsRepairs && len(m.Works) > 0 {
+		if h.bearsRepairs && !need.NoRepairs && len(m.Works) > 0 {
 			m = new(*m)
 			m.Works = withoutRepairs(m.Works)
 		}
