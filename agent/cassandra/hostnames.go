@@ -41,7 +41,8 @@ func (r *reader) hostNames(top *snakeyaml.Mapping) {
 		i.addHostName(hostOf(top, "broadcast_rpc_address", "", ""), i.BroadcastRPC, false)
 	}
 
-	for _, seed := range seedsOf(top) {
+	i.Seeds = seedsOf(top)
+	for _, seed := range i.Seeds {
 		name := nameOf(seed)
 		if known := i.hostName(name); known != nil {
 			known.Dialled = true
@@ -108,6 +109,17 @@ func seedsOf(top *snakeyaml.Mapping) (hosts []string) {
 		hosts = append(hosts, entry)
 	}
 	return hosts
+}
+
+// IsSeed reports whether the node is in its own list of seeds. The caller must have resolved their names.
+func (i *Instance) IsSeed() bool {
+	return slices.ContainsFunc(i.Seeds, func(seed string) bool {
+		if known := i.hostName(nameOf(seed)); known != nil {
+			return slices.Contains(known.Addresses, i.Broadcast)
+		}
+		address, err := netip.ParseAddr(strings.Trim(seed, "[]"))
+		return err == nil && address == i.Broadcast
+	})
 }
 
 // IsOwn reports whether a name leads to this node's internode port and to no other.

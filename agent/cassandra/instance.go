@@ -76,6 +76,10 @@ type Instance struct {
 	RPC, BroadcastRPC netip.Addr
 	// HostNames are the names that stand for those addresses and for the seeds.
 	HostNames []HostName
+	// Seeds are the entries of seed_provider, without their ports.
+	Seeds []string
+	// HintsDir is the folder of the hints; empty if unknown.
+	HintsDir string
 	// StoragePort and NativePort are TCP ports, 7000 and 9042 by default.
 	StoragePort, NativePort uint16
 	// NativeTransport reports whether CQL is started with the node (start_native_transport).

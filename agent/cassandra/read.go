@@ -151,6 +151,7 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.hostNames(top)
 	r.runningAddresses()
 	r.auditOptions(top)
+	r.hintsDir(top)
 	r.guardrails(top)
 	r.snitch(top)
 	r.section(top, true)

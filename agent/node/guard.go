@@ -108,5 +108,6 @@ func (n *Node) migrationFacts() *agentv1.MigrationFacts {
 	f := n.migration.runner.Facts()
 	f.Guard = n.guard.Facts()
 	f.Doors = n.doorFacts()
+	f.IsSeed = n.inst != nil && n.inst.IsSeed()
 	return f
 }

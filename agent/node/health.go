@@ -207,7 +207,7 @@ func (n *Node) healthSoon() {
 func (n *Node) lookHealth(ctx context.Context) {
 	n.mu.Lock()
 	inst, up, look, migration := n.ownCert, n.up, n.health.asked, n.target.GetMigration()
-	asked := look > n.health.facts.GetLook()
+	asked, earlierHints := look > n.health.facts.GetLook(), n.health.facts.GetHints()
 	n.mu.Unlock()
 	if inst == nil {
 		return
@@ -215,8 +215,10 @@ func (n *Node) lookHealth(ctx context.Context) {
 	var listed sync.WaitGroup
 	if asked {
 		listed.Go(func() { n.listRing(ctx) })
+		earlierHints = nil
 	}
 	h, c, finding := n.survey(ctx, inst, up)
+	h.Hints = readHints(inst, earlierHints)
 	observed := n.examine(ctx, inst)
 	listed.Wait()
 	linkCheck := n.checkLinks(ctx, inst, migration, look)

@@ -28,6 +28,7 @@ func (n *Node) watchDue() <-chan time.Time {
 func (n *Node) hasHealthChanged(ctx context.Context) bool {
 	n.mu.Lock()
 	inst, up, reported := n.ownCert, n.up, restartConcerns(n.health.facts, n.health.clients)
+	earlierHints := n.health.facts.GetHints()
 	n.health.watched = n.o.Clock.Now()
 	n.mu.Unlock()
 	if inst == nil {
@@ -35,6 +36,7 @@ func (n *Node) hasHealthChanged(ctx context.Context) bool {
 	}
 
 	h, c, _ := n.survey(ctx, inst, up)
+	h.Hints = readHints(inst, earlierHints)
 	return !slices.Equal(restartConcerns(h, c), reported)
 }
 
@@ -43,6 +45,10 @@ func restartConcerns(h *agentv1.HealthFacts, c *agentv1.ClientFacts) []string {
 	all := []string{fmt.Sprint("unknown ", h.GetReason(), h.GetWorksUnseen() != "", c.GetReason(), c.GetTruncated())}
 	for _, w := range h.GetWorks() {
 		all = append(all, fmt.Sprintf("work %s %x", w.Kind, w.Participants))
+	}
+
+	for _, host := range h.GetHints().GetHostIds() {
+		all = append(all, fmt.Sprintf("hints %x", host))
 	}
 
 	for _, p := range h.GetProbes() {

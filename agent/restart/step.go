@@ -136,7 +136,10 @@ func (r *Runner) process() string {
 
 func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
 	s := &r.Step
-	if s.Phase == ready && r.process() != s.Process { // an operator restarts it
+
+	// Where CSM does the restarts, a Cassandra that stops by itself may stay down for days. It must keep its new file.
+	isDown := r.process() == "" && r.Site.Hook != ""
+	if s.Phase == ready && r.process() != s.Process && !isDown { // an operator restarts it
 		s.Phase, s.Detail, s.Deadline = restarting, "", v.Now.Add(r.Site.Timeout)
 		return false
 	}
@@ -146,6 +149,9 @@ func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
 	r.noteService(v)
 
 	s.Process, s.Before, s.Detail = r.process(), cmp.Or(r.running(), s.Before), ""
+	if isDown { // it would have started with this file
+		s.Before = cmp.Or(s.Before, r.inst.Settings())
+	}
 	s.Start = newStart(v.LogFile, s.Process)
 	if tlschange.Same(r.inst.Settings(), s.Want) {
 		v.Stores = r.whyStoresUnfit(v)

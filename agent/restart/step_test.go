@@ -226,11 +226,30 @@ func TestAMissingProcessFailsAStepOnlyAfterAHook(t *testing.T) {
 	n.expect("FAILED", "does not start with it either")
 
 	n = checkedNode(t, true)
-	n.view.LogFile = filepath.Join(n.dir, "system.log")
+	n.runner.Site.Hook, n.view.LogFile = "", filepath.Join(n.dir, "system.log")
 	n.expect("READY", "")
 	n.startCassandra("")
 	n.pass(5, "")
 	n.expect("RESTARTING", "not running")
+}
+
+func TestANodeThatStopsByItselfKeepsItsNewFile(t *testing.T) {
+	n := checkedNode(t, true)
+	n.expect("READY", "")
+	edited := n.yaml()
+
+	n.startCassandra("")
+	n.view.Now = n.view.Now.Add(48 * time.Hour)
+	n.expect("READY", "")
+	n.view.Now = n.view.Now.Add(48 * time.Hour)
+	n.expect("READY", "")
+
+	if got := n.yaml(); got != edited || n.hookCalls() != 0 {
+		t.Errorf("after four days: got %d calls of the hook and the file\n%s\nwant none and\n%s", n.hookCalls(), got, edited)
+	}
+
+	n.startCassandra("second")
+	n.expectAfterChecks(reachesItself, "DONE", "")
 }
 
 func TestAQuotedErrorHasNoStorePassword(t *testing.T) {

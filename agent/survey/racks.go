@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -16,12 +17,19 @@ var own = []string{"system_distributed", "system_traces"}
 // the keyspaces for which no number is enough. NetworkTopologyStrategy puts each replica in a different rack while it
 // can.
 func placementOf(keyspaces []cql.Row) *agentv1.Placement {
-	p := &agentv1.Placement{}
+	p := &agentv1.Placement{Thin: new("")}
 	for _, k := range keyspaces {
 		name, how := k.Text("keyspace_name"), replicationOf(k.Map("replication"))
 		if slices.Contains(own, name) {
 			continue
 		}
+
+		if name == "system_auth" {
+			p.AuthReplicas = uint32(how.fewestByRack())
+		} else if how.isThin() && *p.Thin == "" {
+			*p.Thin = clip.Bytes(name, 64)
+		}
+
 		most := 0
 		for _, n := range how.factors {
 			most = max(most, n)
@@ -41,4 +49,31 @@ func placementOf(keyspaces []cql.Row) *agentv1.Placement {
 	slices.Sort(p.Scattered)
 	p.Scattered = p.Scattered[:min(len(p.Scattered), maxSingle)]
 	return p
+}
+
+// fewestByRack returns the fewest replicas in a data centre, or 1 if they are not placed by rack.
+func (r replication) fewestByRack() int {
+	if r.class != topologyStrategy || len(r.factors) == 0 {
+		return 1
+	}
+	return slices.Min(slices.Collect(maps.Values(r.factors)))
+}
+
+// isThin reports whether a range can lose its QUORUM when one node is down in each of several data centres.
+func (r replication) isThin() bool {
+	replicas := 0
+	for _, n := range r.factors {
+		replicas += n
+	}
+
+	switch r.class {
+	case localStrategy, everywhereStrategy:
+		return false
+	case simpleStrategy:
+		return replicas > 1
+	case topologyStrategy:
+		spare := replicas - (replicas/2 + 1)
+		return len(r.factors) > 1 && spare < len(r.factors)
+	}
+	return true
 }

@@ -9644,6 +9644,9 @@ components:
         verifyEndpoints:
           description: turn on require_endpoint_verification between nodes
           type: boolean
+        wholeRacks:
+          description: like byRack, but up to all nodes of a rack
+          type: boolean
         windows:
           description: nodes restart only then, UTC
           examples:
@@ -9673,7 +9676,7 @@ components:
           format: double
           type: number
         seconds:
-          description: the remaining restarts, one after the other, and quiet periods
+          description: the remaining restarts and quiet periods
           format: double
           type: number
         text:
@@ -9877,6 +9880,9 @@ components:
           type: string
         verifyEndpoints:
           description: turn on require_endpoint_verification between nodes
+          type: boolean
+        wholeRacks:
+          description: like byRack, but up to all nodes of a rack
           type: boolean
         windows:
           description: nodes restart only then, UTC
@@ -18142,6 +18148,9 @@ components:
           type:
             - array
             - "null"
+        byRack:
+          description: restart up to 16 nodes of a rack at once
+          type: boolean
         quiet:
           description: default 24h; 0s in a trial, or for one node that has seen no client
           examples:
@@ -18158,6 +18167,9 @@ components:
           type:
             - array
             - "null"
+        wholeRacks:
+          description: like byRack, but up to all nodes of a rack
+          type: boolean
         windows:
           description: nodes restart only then, UTC
           examples:
@@ -18256,6 +18268,8 @@ components:
     SecureProgress:
       additionalProperties: false
       properties:
+        byRack:
+          type: boolean
         proofs:
           description: empty unless the state is done
           items:
@@ -18279,6 +18293,8 @@ components:
           type:
             - array
             - "null"
+        wholeRacks:
+          type: boolean
         windows:
           description: nodes restart only then, UTC
           items:
@@ -18350,6 +18366,9 @@ components:
           type:
             - array
             - "null"
+        byRack:
+          description: restart up to 16 nodes of a rack at once
+          type: boolean
         planHash:
           description: of migrations:planSecure for the same body
           maxLength: 64
@@ -18375,6 +18394,9 @@ components:
           type:
             - array
             - "null"
+        wholeRacks:
+          description: like byRack, but up to all nodes of a rack
+          type: boolean
         windows:
           description: nodes restart only then, UTC
           examples:

@@ -44,10 +44,11 @@ func (r *run) advance(f facts) []Reason {
 	case r.State == Halted:
 		return append([]Reason{{Code: Halted, Message: "halted: " + r.Note, NeedsPerson: true,
 			Remedy: "correct the cause, then `csm migration resume --reason ...`; or `csm migration rollback --reason ...`"}}, busy...)
-	case len(busy) > 0:
+	case len(busy) > 0 && r.freePlaces(f) <= 0:
 		return busy
-	case r.passInProgress():
-		return r.restartNext(f)
+	case r.passInProgress() && !r.mayLeaveBehind(f):
+		waits := r.restartNext(f)
+		return append(waits, r.restartReasons(f)...)
 	}
 	return r.leavePass(f)
 }
@@ -64,6 +65,9 @@ func (r *run) leavePass(f facts) []Reason {
 
 	if r.rolesDue() {
 		waits := []Reason{r.passwordsNeeded("to write the roles")}
+		if down := f.downReasons("the repair of system_auth needs each node"); len(down) > 0 && r.Secure.runs(StageReplication) {
+			waits = down
+		}
 		if f.isOutsideWindow() {
 			return waits
 		}
@@ -123,11 +127,14 @@ func (r *run) noteReports(f facts) {
 			r.requestHealth(f)
 		case phase == agentv1.StepPhase_STEP_PHASE_DONE:
 			r.timeRestart(f, m)
+			if f.restartsRacks && !n.Migration.Hook {
+				r.Last = m.node
+			}
 			m.Done, m.Force, m.Until, r.Progress = true, false, 0, f.now.UnixMilli()
 			r.noteRestart(f, m)
 		case phase == agentv1.StepPhase_STEP_PHASE_FAILED:
 			m.Until, trouble = 0, name+" failed: "+n.Migration.Detail
-		case m.Until != 0 && !isRestarting(n) && n.Connected && f.now.After(time.UnixMilli(m.Until).Add(restartPermitSlack)):
+		case m.Until != 0 && !reportsRestart(n) && n.Connected && f.now.After(time.UnixMilli(m.Until).Add(restartPermitSlack)):
 			m.Until = 0
 		}
 		if trouble != "" && r.State != Halted && !r.Turning {
@@ -136,22 +143,40 @@ func (r *run) noteReports(f facts) {
 	}
 }
 
-func isRestarting(n *move.Standing) bool {
+func reportsRestart(n *move.Standing) bool {
 	phase := n.Migration.GetPhase()
 	return phase == agentv1.StepPhase_STEP_PHASE_RESTARTING || phase == agentv1.StepPhase_STEP_PHASE_RESTORING
 }
 
-// restartReasons returns a reason for each node that is restarting or has permission to.
-func (r *run) restartReasons(f facts) (out []Reason) {
+// isRestarting reports whether a member is restarting or has permission to. One with a hook that has stopped without that is just down.
+func (f facts) isRestarting(m *member) bool {
+	if m.Until != 0 {
+		return true
+	}
+
+	n := f.node(m.node)
+	hasStopped := n.Migration.GetHook() && n.Migration.Phase == agentv1.StepPhase_STEP_PHASE_RESTARTING && f.isDown(m.node)
+	return reportsRestart(n) && !hasStopped
+}
+
+func (r *run) restartingMembers(f facts) (out []*member) {
 	for _, m := range r.members {
-		if n := f.node(m.node); m.Until != 0 || isRestarting(n) {
-			detail, remedy := n.Migration.GetDetail(), ""
-			if !n.Connected {
-				detail, remedy = "its agent is not connected", agentAwayRemedy(m.node)
-			}
-			out = append(out, Reason{Code: "restarting", Node: m.node, Remedy: remedy,
-				Message: strings.TrimSuffix(resource.Last(m.node)+" restarts: "+detail, ": ")})
+		if f.isRestarting(m) {
+			out = append(out, m)
 		}
+	}
+	return out
+}
+
+func (r *run) restartReasons(f facts) (out []Reason) {
+	for _, m := range r.restartingMembers(f) {
+		n := f.node(m.node)
+		detail, remedy := n.Migration.GetDetail(), ""
+		if !n.Connected {
+			detail, remedy = "its agent is not connected", agentAwayRemedy(m.node)
+		}
+		out = append(out, Reason{Code: "restarting", Node: m.node, Remedy: remedy,
+			Message: strings.TrimSuffix(resource.Last(m.node)+" restarts: "+detail, ": ")})
 	}
 	return out
 }
@@ -162,7 +187,7 @@ func (r *run) beginPass(f facts, level int) {
 	if f.judgesEachRestart {
 		r.Excused = r.Allowed
 	}
-	r.Watched, r.Listed, r.Allowed = 0, 0, nil
+	r.Watched, r.Listed, r.Allowed, r.RepairsRack = 0, 0, nil, ""
 
 	for _, m := range r.members {
 		n, want := f.node(m.node), r.settingsAt(m, level)

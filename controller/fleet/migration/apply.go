@@ -242,7 +242,7 @@ func (r *run) retryFailed(f facts) {
 
 func (r *run) setRunning(f facts) {
 	r.setState(Running, "", f.now)
-	r.Progress = f.now.UnixMilli()
+	r.Progress, r.RepairsRack = f.now.UnixMilli(), ""
 	r.requestHealth(f)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/release"
@@ -30,6 +31,9 @@ func (d *draft) startBlockers() []Reason {
 	out := slices.Clone(d.withoutAgent)
 	for _, m := range d.members {
 		n := d.node(m.node)
+		if d.isDown(m.node) && canCatchUp(n) {
+			continue
+		}
 		if why := unfitReasons(n); why != nil {
 			out = append(out, why...)
 		} else if why := d.weakeningReasons(d.facts, m); why != nil {
@@ -39,7 +43,7 @@ func (d *draft) startBlockers() []Reason {
 		}
 	}
 	if d.Spec.ByRack && d.whyNarrow != "" {
-		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + d.whyNarrow, Remedy: "leave out --by-rack"})
+		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + d.whyNarrow, Remedy: "leave out --by-rack and --whole-racks"})
 	}
 
 	if len(out) > 0 || d.Secure == nil {
@@ -51,6 +55,11 @@ func (d *draft) startBlockers() []Reason {
 		}
 	}
 	return out
+}
+
+// canCatchUp reports whether the agent of a node that is down has reported a file that it can take through the passes.
+func canCatchUp(n *move.Standing) bool {
+	return n.Agent == record.Active && n.Mode == "manage" && fileSettings(n) != nil && n.Migration.Problem == ""
 }
 
 // whyUnsuited says why a healthy node cannot start towards the goal. message is empty if it can.
@@ -83,7 +92,7 @@ func (d *draft) whyNoStages(m *member) (code, message, remedy string) {
 	switch file := fileSettings(n); {
 	case !file.Access.Known():
 		return "agent", "its agent is too old to turn on logins", "upgrade the agent"
-	case !m.Weakened && !runningSettings(n).Access.Known():
+	case !m.Weakened && !d.isDown(m.node) && !runningSettings(n).Access.Known():
 		return "node-problem", "its running authorizer is unknown", "restart the node"
 	case isForeign && needsOurs:
 		return "not-adopted", "it has a certificate of another CA", "run `csm cluster adopt " + resource.Last(d.Spec.Cluster) + "` first"

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/canary"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -30,24 +29,27 @@ func (r *run) datacenters(f facts) map[string]canary.Datacenter {
 
 // nextCanary returns nil unless a data centre still needs its canary. The only node of a data centre comes last, because the
 // other canaries may show that its clients have passwords.
-func (r *run) nextCanary(f facts, waves []rollout.Wave) (single *member) {
+func (r *run) nextCanary(f facts, order []*member) (single *member) {
 	if !f.watchesTogether || !r.restrictsAccess() || !r.Secure.runs(StageLogins) {
 		return nil
 	}
 
 	all := r.datacenters(f)
-	for _, w := range waves {
-		for _, n := range w.Nodes {
-			switch m, d := r.member(n.Node), all[n.Datacenter]; {
-			case len(d.Canaries) > 0 || !f.needsStep(m):
-			case len(d.Open) > 1:
-				return m
-			case single == nil:
-				single = m
-			}
+	for _, m := range order {
+		switch d := all[f.node(m.node).Datacenter]; {
+		case len(d.Canaries) > 0:
+		case len(d.Open) > 1:
+			return m
+		case single == nil:
+			single = m
 		}
 	}
 	return single
+}
+
+// podsGoFirst reports whether pods must get their logins before any host, so that the watch of the canaries sees their roles too.
+func (r *run) podsGoFirst(f facts) bool {
+	return f.restartsRacks && r.isAddingLogins() && slices.ContainsFunc(r.members, f.needsPatch)
 }
 
 // planCanary asks for a quiet period while a data centre's first node asks for logins, or before its only node does.

@@ -175,7 +175,8 @@ func (s step) unconfirmedClients() (out []Reason) {
 	}
 
 	for _, c := range s.recentClients(s.clients(), s.Allowed) {
-		if !canary.IsLoggedIn(c) {
+		usesPods := !s.restartsRacks || slices.ContainsFunc(c.Nodes, s.isPod) // a canary tests the others
+		if usesPods && !canary.IsLoggedIn(c) {
 			out = append(out, clientReason(c, "client-unproved", "may have no password, and pods have no canary that could show it",
 				givePassword+"; then allow it"))
 		}

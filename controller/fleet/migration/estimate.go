@@ -2,6 +2,7 @@ package migration
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +16,7 @@ const assumedRestart = 2 * time.Minute
 
 // MigrationEstimate says how long a migration still needs if nothing holds it. It leaves out windows, repairs and people.
 type MigrationEstimate struct {
-	Seconds        float64 `json:"seconds" doc:"the remaining restarts, one after the other, and quiet periods"`
+	Seconds        float64 `json:"seconds" doc:"the remaining restarts and quiet periods"`
 	RestartSeconds float64 `json:"restartSeconds" doc:"the mean of the timed restarts, or an assumption if there are none"`
 	TimedRestarts  int     `json:"timedRestarts"`
 	Text           string  `json:"text" example:"about 26h left; a restart has taken 3m"`
@@ -29,15 +30,25 @@ func (r *run) timeRestart(f facts, m *member) {
 	}
 }
 
-// describeTime gives the total of a plan.
+// describeTime gives the total of a plan, and what it would be at the other pace.
 func (r *run) describeTime(f facts, restarts int) string {
-	restarting, periods := time.Duration(restarts)*assumedRestart, r.quietPeriodsLeft(f)
-	total := restarting + time.Duration(periods)*r.Spec.Quiet
-	if total == 0 {
+	periods := r.quietPeriodsLeft(f)
+	totalOf := func(rounds int) time.Duration {
+		return time.Duration(rounds)*assumedRestart + time.Duration(periods)*r.Spec.Quiet
+	}
+
+	byRack := r.Spec
+	byRack.ByRack = true
+	single, together := totalOf(restarts), totalOf(min(r.roundsLeft(f, f.widthOf(byRack)), restarts))
+	if single == 0 {
 		return "no restart to wait for"
 	}
 
-	text := r.roughly(total)
+	text, other := "about "+inHours(single), "; about "+inHours(together)+" with --by-rack"
+	if r.Spec.ByRack {
+		text, other = "about "+inHours(together), "; about "+inHours(single)+" one node at a time"
+	}
+
 	switch {
 	case periods == 1:
 		text += ", with a quiet period of " + exactly(r.Spec.Quiet)
@@ -51,14 +62,10 @@ func (r *run) describeTime(f facts, restarts int) string {
 	if restarts > 0 && len(r.Spec.Windows) > 0 {
 		text += ", plus the time outside your windows"
 	}
-	return text
-}
-
-func (r *run) roughly(d time.Duration) string {
-	if r.Spec.ByRack {
-		return "at most about " + inHours(d)
+	if f.restartsRacks && inHours(single) != inHours(together) {
+		text += other
 	}
-	return "about " + inHours(d)
+	return text
 }
 
 // inHours does not cut a span down to whole days.
@@ -84,7 +91,7 @@ func (r *run) estimate(f facts, waits []Reason) *MigrationEstimate {
 		each, basis = time.Duration(r.TimedMs/int64(r.Timed))*time.Millisecond, "; a restart has taken "
 	}
 
-	left := time.Duration(r.restartsLeft())*each + time.Duration(r.quietPeriodsLeft(f))*r.Spec.Quiet
+	left := time.Duration(r.roundsLeft(f, f.widthOf(r.Spec)))*each + time.Duration(r.quietPeriodsLeft(f))*r.Spec.Quiet
 	if slices.ContainsFunc(waits, isQuietPeriod) {
 		left -= time.Duration(r.Listed-r.Watched) * time.Millisecond
 	}
@@ -92,7 +99,7 @@ func (r *run) estimate(f facts, waits []Reason) *MigrationEstimate {
 		return nil
 	}
 
-	text := r.roughly(left) + " left"
+	text := "about " + inHours(left) + " left"
 	if slices.ContainsFunc(waits, func(x Reason) bool { return x.NeedsPerson }) {
 		text += " once you have acted"
 	}
@@ -100,18 +107,63 @@ func (r *run) estimate(f facts, waits []Reason) *MigrationEstimate {
 		Text: text + basis + cli.Span(each)}
 }
 
-func (r *run) restartsLeft() (restarts int) {
-	for _, m := range r.members {
-		if !m.Done {
-			restarts++
-		}
-		for pass := r.Level + 1; pass <= r.Spec.lastPass(); pass++ {
-			if r.Spec.Goal == Restart || *r.settingsAt(m, pass-1) != *r.settingsAt(m, pass) {
-				restarts++
+// roundsLeft counts the restarts that have yet to follow one another, if up to width nodes of a rack restart at once.
+func (r *run) roundsLeft(f facts, width int) (rounds int) {
+	for pass := r.Level; pass <= r.Spec.lastPass(); pass++ {
+		pending := slices.DeleteFunc(slices.Clone(r.members), func(m *member) bool {
+			if pass == r.Level {
+				return m.Done
 			}
+			return r.Spec.Goal != Restart && *r.settingsAt(m, pass-1) == *r.settingsAt(m, pass)
+		})
+
+		if r.waitsForReplicas(f, pass) {
+			rounds += len(pending)
+		} else {
+			rounds += r.countRounds(f, pass, pending, width)
 		}
 	}
-	return restarts
+	return rounds
+}
+
+// waitsForReplicas foresees whether a pass will go one node at a time because of system_auth.
+func (r *run) waitsForReplicas(f facts, pass int) bool {
+	from := max(pass-1, 0)
+	isReplicatedFirst := r.Secure != nil && r.Secure.runs(StageReplication) && !r.anyDiffers(from, from, func(a, _ settings) bool {
+		return !a.Client.AcceptsTLS()
+	})
+	return f.hasWeakAuth() && !isReplicatedFirst && r.usesLogins(from, pass)
+}
+
+// countRounds foresees fillPlaces for one pass, if all restarts take the same time. Canaries and pods restart singly.
+func (r *run) countRounds(f facts, pass int, pending []*member, width int) (rounds int) {
+	restarted, needsCanary := 0, map[string]bool{}
+	if pass == r.Level {
+		restarted = r.countRestarted()
+	}
+	if r.Secure != nil && r.Secure.runs(StageLogins) && pass == tlschange.Require {
+		for name, d := range r.datacenters(f) {
+			needsCanary[name] = len(d.Canaries) == 0
+		}
+	}
+
+	sizes := map[string]int{}
+	for _, m := range pending {
+		if at := f.rackOf(m.node); needsCanary[at.datacenter] || f.isPod(m.node) {
+			needsCanary[at.datacenter] = false
+			rounds, restarted = rounds+1, restarted+1
+		} else {
+			sizes[at.String()]++
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(sizes)) {
+		for left := sizes[name]; left > 0; rounds++ {
+			together := min(width, restarted+1, left)
+			left, restarted = left-together, restarted+together
+		}
+	}
+	return rounds
 }
 
 // quietPeriodsLeft foresees the watches that planWatch will ask for. One that has begun counts.
@@ -163,5 +215,5 @@ func (r *run) loginPeriodsLeft(f facts) (periods int, showsRoles bool) {
 	if single+inPods > 0 && !r.lastPassHasWatch() {
 		periods++
 	}
-	return periods + min(withCanary, 1), withCanary > 0 && inPods == 0
+	return periods + min(withCanary, 1), withCanary > 0 && (inPods == 0 || f.restartsRacks)
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -46,6 +45,11 @@ type facts struct {
 	// width is how many nodes of a rack may restart at once. If the replica placement limits it to 1, whyNarrow says why.
 	width     int
 	whyNarrow string
+	placement ring.Placement
+	// isAuthScattered is true if system_auth has several replicas that ignore racks.
+	isAuthScattered bool
+	// missing has the code of each host that may not serve its replicas.
+	missing map[string]string
 	// datacenterSizes has the size of each node's data centre. stopped counts, by its name, the nodes that do not run there.
 	datacenterSizes, stopped map[string]int
 	// cluster has the protections that the nodes show. required are those that it must keep, with the values of model.
@@ -56,7 +60,7 @@ type facts struct {
 
 // readFacts returns facts that are valid for as long as q is.
 func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
-	f = facts{now: now, index: math.MaxUint64, width: 1, frozen: map[string]string{}, stopped: map[string]int{}, clientsErr: new(error)}
+	f = facts{now: now, index: math.MaxUint64, frozen: map[string]string{}, stopped: map[string]int{}, clientsErr: new(error)}
 	f.clients = sync.OnceValue(func() (seen ring.SeenClients) {
 		seen, *f.clientsErr = ring.Clients(ctx, q, s.Cluster)
 		return seen
@@ -86,11 +90,8 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 		return f, err
 	}
 	f.nameMembers(s.Cluster)
-	if !s.ByRack {
-		return f, nil
-	}
-	placement, err := ring.PlacementOf(ctx, q, s.Cluster)
-	f.width, f.whyNarrow = rotation.RackWidth(f.nodes, placement)
+	f.noteMissing()
+	err = f.readPlacement(ctx, q, s.Cluster)
 	return f, err
 }
 
@@ -113,7 +114,7 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 			r.Message = resource.Short(r.Node) + " is on the move"
 		case "other-unproved":
 			r.Message = resource.Short(r.Node) + " has moved and is not proved"
-		case "member-down":
+		case memberDown:
 			r.Remedy = "start it; if it is gone for good, run `nodetool removenode` and `csm node remove`"
 		}
 	}

@@ -28,6 +28,8 @@ type step struct {
 	// impact is what that does to clients. watch is nil unless the step needs their lists.
 	impact clientImpact
 	watch  *watch
+	// excused are the nodes that need not be up for it.
+	excused map[string]bool
 }
 
 // A gate holds a step for as long as it returns reasons. It changes nothing.
@@ -60,6 +62,7 @@ var gates = []gate{
 	{at: beforePass | beforeEdit | beforePatch, judge: step.refusedClients, added: beforeEdit | beforePatch},
 	{at: beforeEdit | beforePatch, judge: step.rolesWithoutRights},
 	{at: beforeEdit, judge: step.clientsWithoutCanary},
+	{at: beforeEdit, judge: step.wrongPasswords},
 	{at: beforePatch, judge: step.unconfirmedClients},
 	{at: beforeRetire, judge: step.defaultRoleUsers},
 	{at: beforePass | beforeEdit | beforePatch | beforeRetire, judge: step.unwatchedClients},
@@ -71,6 +74,7 @@ var gates = []gate{
 	{at: beforeRestart | beforePatch, judge: step.closedWindow},
 	{at: beforePass | beforeEdit | beforeRetire, judge: step.oldAnswers, isLast: true},
 	{at: beforeRestart | beforePatch, judge: step.unhealthyRing, ofRing: true, isLast: true},
+	{at: beforeRestart, judge: step.pendingHints, ofRing: true, isLast: true},
 	{at: beforeRestart | beforePatch, judge: step.runningRepairs, ofRing: true, isLast: true},
 }
 
@@ -88,6 +92,10 @@ func (r *run) newStep(f facts, at moment, members []*member, from, to int) step 
 	s := step{run: r, facts: f, at: at, subjects: members, from: from, to: to}
 	if at == beforePass || f.judgesEachRestart {
 		s.impact = r.impactOnClients(s.changing(), from, to)
+	}
+
+	if at&(beforeEdit|beforeRestart) != 0 {
+		s.excused = r.excusedFor(f, members)
 	}
 
 	s.watch = s.planWatch()

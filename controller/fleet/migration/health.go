@@ -31,9 +31,9 @@ var unrelatedToHealth = []string{"preparing", "edit-by-hand", "restart-by-hand",
 	PasswordsNeeded, applyPatch, podsRestart}
 
 // refreshHealth requests a new health check if the last one is old, or if it is answered and a new one may resolve a reason. It
-// requests none while a node may be restarting. It returns reasons unchanged.
+// requests none while a node may be restarting, unless another may join it. It returns reasons unchanged.
 func (r *run) refreshHealth(f facts, reasons []Reason) []Reason {
-	if slices.ContainsFunc(r.members, func(m *member) bool { return m.Until != 0 }) {
+	if r.hasPermit() && r.freePlaces(f) <= 0 {
 		return reasons
 	}
 	if r.isRequestDue(f, reasons, r.Asked, f.healthInterval(), f.allAnswered(r.Look)) {

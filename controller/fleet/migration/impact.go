@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -42,15 +43,52 @@ func (r *run) impact(f facts, p MigrationPlan) *rollout.PlanImpact {
 }
 
 func (r *run) describeRestarts(f facts, restarts int) string {
-	text := fmt.Sprintf("%d, one node at a time", restarts)
-	if r.Spec.ByRack {
-		text = fmt.Sprintf("%d, up to 16 nodes of a rack at a time", restarts)
+	pace, waits := "one node at a time", "; each waits up to "+cli.Span(maxRepairWait)+" for its repairs"
+	if r.Spec.WholeRacks {
+		pace = "up to a whole rack at a time"
+	} else if r.Spec.ByRack {
+		pace = "up to 16 nodes of a rack at a time"
+	}
+	if r.Spec.ByRack && f.restartsRacks {
+		waits = fmt.Sprintf("; each rack waits up to %s for hints and %s for its repairs", cli.Span(maxHintWait), cli.Span(maxRepairWait))
 	}
 
+	text := fmt.Sprintf("%d, %s", restarts, pace)
 	if f.bearsRepairs && len(f.nodes) > 1 {
-		text += "; each waits up to " + cli.Span(maxRepairWait) + " for its repairs"
+		text += waits
 	}
-	return text
+	return strings.Join(append([]string{text}, r.paceNotes(f)...), "; ")
+}
+
+// paceNotes says what will hold the restarts, or what they cannot wait for.
+func (r *run) paceNotes(f facts) (notes []string) {
+	var down []string
+	for _, n := range f.nodes {
+		if f.isDown(n.Node) {
+			down = append(down, resource.Last(n.Node))
+		}
+	}
+	if len(down) > 3 {
+		down = append(down[:3], fmt.Sprintf("%d more", len(down)-3))
+	}
+	if len(down) > 0 {
+		notes = append(notes, "some wait until you start "+strings.Join(down, ", "))
+	}
+
+	if !r.Spec.ByRack || !f.restartsRacks {
+		return notes
+	}
+
+	for pass := 1; pass <= r.Spec.lastPass(); pass++ {
+		if r.needsPass(pass) && r.waitsForReplicas(f, pass) {
+			notes = append(notes, "one node at a time while logins are on and system_auth lacks three replicas by rack in each data centre")
+			break
+		}
+	}
+	if node, why := f.health.HintsUnseen(); node != "" {
+		notes = append(notes, "CSM cannot see the hints of "+resource.Last(node)+": "+why)
+	}
+	return notes
 }
 
 func (p MigrationPlan) onlyRestores() bool { return len(p.Passes) == 1 && p.Passes[0].Number == 0 }

@@ -27,6 +27,9 @@ func (s step) failedHandshakes() (out []Reason) {
 	if !s.needsHandshakes() {
 		return nil
 	}
+	if down := s.downReasons("each pair of nodes must try a handshake before this pass"); len(down) > 0 {
+		return down
+	}
 
 	for _, n := range s.nodes {
 		switch c, name := n.Migration.GetLinks(), resource.Last(n.Node); {
@@ -52,6 +55,8 @@ func (s step) unknownLinks() (out []Reason) {
 	for _, n := range s.nodes {
 		c, name, x := n.Migration.GetLinks(), resource.Last(n.Node), Reason{Code: "links-unknown", Node: n.Node}
 		switch {
+		case s.isDown(n.Node): // it has no link
+			continue
 		case c.GetUnseen() != "":
 			x.Message, x.Remedy = name+" cannot check its links: "+c.Unseen, logHelp
 		case c.GetUnknown() > 0:
@@ -76,7 +81,7 @@ func (s step) plaintextLinks() (out []Reason) {
 
 	for _, m := range s.subjects {
 		for _, peer := range s.node(m.node).Migration.GetLinks().GetPlaintextPeers() {
-			if !m.Force {
+			if !m.Force && !s.isDown(m.node) {
 				out = append(out, Reason{Code: "plaintext-link", Node: m.node,
 					Message: fmt.Sprintf("the link from %s to %s is in plaintext", s.describePeer(peer), resource.Last(m.node)),
 					Remedy:  "find what cuts TLS handshakes between them; then " + s.redial(m.node)})

@@ -72,7 +72,13 @@ func (f facts) canSpare(m *member) bool {
 
 // hasLostQuorum is false while the ring is unsettled, because a node that is down may come back.
 func (f facts) hasLostQuorum(m *member) bool {
-	return m.KeepsQuorum && !f.canSpare(m) && len(f.withoutAgent)+len(f.rolloutGates) == 0
+	unsettles := func(x Reason) bool {
+		return !f.isMissing(x.Node) || f.rackOf(x.Node).datacenter == f.rackOf(m.node).datacenter
+	}
+	if !m.KeepsQuorum || f.canSpare(m) {
+		return false
+	}
+	return len(f.withoutAgent) == 0 && !slices.ContainsFunc(f.rolloutGates, unsettles)
 }
 
 // acceptOutages reports whether a member had to give up its promise of a quorum.

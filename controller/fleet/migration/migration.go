@@ -2,8 +2,8 @@
 // design.
 //
 // It keeps these invariants:
-//   - A pass begins only when every node runs with the previous one, and its gate holds.
-//   - A hook is called only on a healthy ring, and never while another wave restarts.
+//   - A pass begins only when every node runs with the previous one, or will start with it, and its gate holds.
+//   - A hook is called only if every quorum survives it, and never while another rack restarts.
 //   - No node restarts with settings that cut it off from a peer, in either direction.
 //   - A node that fails, or whose settings another program changes, halts the migration.
 package migration
@@ -60,6 +60,8 @@ const MaxQuiet = 30 * 24 * time.Hour
 type Spec struct {
 	Cluster, Goal           string
 	VerifyEndpoints, ByRack bool
+	// WholeRacks lets ByRack grow to all nodes of a rack.
+	WholeRacks bool `json:",omitempty"`
 	// Quiet is the quiet period. A pass waits until no client that it would cut off has been seen for this long.
 	Quiet time.Duration
 	// Windows are the times when nodes may restart.
@@ -90,8 +92,8 @@ func (s Spec) lastPass() int {
 }
 
 func specOf(w *clusterv1.MigrationSpec) Spec {
-	s := Spec{w.GetCluster(), w.GetGoal(), w.GetVerifyEndpoints(), w.GetByRack(),
-		time.Duration(w.GetQuietMs()) * time.Millisecond, w.GetWindows(), nil, nil, nil, nil}
+	s := Spec{Cluster: w.GetCluster(), Goal: w.GetGoal(), VerifyEndpoints: w.GetVerifyEndpoints(), ByRack: w.GetByRack(),
+		WholeRacks: w.GetWholeRacks(), Quiet: time.Duration(w.GetQuietMs()) * time.Millisecond, Windows: w.GetWindows()}
 	if s.Goal == Secure {
 		s.Skip, s.Seen, s.Add, s.Doors = w.Skip, w.Seen, w.Add, w.Doors
 	}
@@ -127,7 +129,7 @@ func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, acto
 	s = d.request
 	return m.propose(ctx, s.Cluster, actor, reason, &clusterv1.StartMigration{PlanHash: hash,
 		Spec: &clusterv1.MigrationSpec{Cluster: s.Cluster, Goal: s.Goal, VerifyEndpoints: s.VerifyEndpoints, ByRack: s.ByRack,
-			QuietMs: s.Quiet.Milliseconds(), Windows: s.Windows, Skip: s.Skip, Seen: s.Seen, Add: s.Add, Doors: s.Doors}})
+			WholeRacks: s.WholeRacks, QuietMs: s.Quiet.Milliseconds(), Windows: s.Windows, Skip: s.Skip, Seen: s.Seen, Add: s.Add, Doors: s.Doors}})
 }
 
 // Set pauses, resumes, rolls back or aborts a migration.

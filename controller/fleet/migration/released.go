@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -31,19 +32,21 @@ const (
 	schemaEachRestart = 10040
 	// schemaOneWatch restarts all canaries before it watches them, lets resume shorten the quiet period, and times the restarts.
 	schemaOneWatch = 10060
+	// schemaRacks widens restarts by rack gradually, goes on beside a node that is down, and waits for hints and wrong passwords.
+	schemaRacks = 10070
 )
 
 // rules say which schema numbers are in force.
 type rules struct {
 	checksPeers, secures, keepsProtections, seesAuthReads, sparesRing, patchesPods, judgesEachRestart bool
 
-	bearsRepairs, watchesTogether bool
+	bearsRepairs, watchesTogether, restartsRacks bool
 }
 
 func readRules(ctx context.Context, q state.Querier) (r rules, err error) {
 	for number, isInForce := range map[int]*bool{schemaPeerGates: &r.checksPeers, schemaSecure: &r.secures, protection.Schema: &r.keepsProtections,
 		schemaLocalLogins: &r.seesAuthReads, ring.SchemaChanges: &r.sparesRing, schemaPatches: &r.patchesPods, schemaEachRestart: &r.judgesEachRestart,
-		ring.SchemaRepairs: &r.bearsRepairs, schemaOneWatch: &r.watchesTogether} {
+		ring.SchemaRepairs: &r.bearsRepairs, schemaOneWatch: &r.watchesTogether, schemaRacks: &r.restartsRacks} {
 		if *isInForce, err = state.InForce(ctx, q, number); err != nil {
 			return r, fmt.Errorf("read the schema: %w", err)
 		}
@@ -106,6 +109,21 @@ func (r *run) judgeOnlyNewest(runs []*run, hasSuccessor bool) (superseded bool, 
 				resource.Last(r.Spec.Cluster))
 	}
 	return hasSuccessor, nil
+}
+
+// nextBatch is fillPlaces before schemaRacks: the first members of the first unfinished wave.
+func (r *run) nextBatch(f facts) (next []*member) {
+	for _, w := range rollout.Waves(f.nodes) {
+		for _, n := range w.Nodes {
+			if m := r.member(n.Node); f.needsStep(m) && len(next) < f.widthOf(r.Spec) {
+				next = append(next, m)
+			}
+		}
+		if len(next) > 0 {
+			break
+		}
+	}
+	return next
 }
 
 // noteGrowth does for a rollback what followSize does from schemaEachRestart on.

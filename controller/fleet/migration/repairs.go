@@ -13,15 +13,26 @@ const maxRepairWait = 10 * time.Minute
 
 func isRepairWait(x Reason) bool { return x.Code == "busy" && !x.Until.IsZero() }
 
-// isWaitingForRepairs is false again once a node has finished, a pass has begun, or the operator has resumed.
-func (r *run) isWaitingForRepairs() bool { return r.RepairsSince >= r.Progress }
+// isWaitingForRepairs is false again once a node or, by rack, a rack has finished, a pass has begun, or the operator has resumed.
+func (s step) isWaitingForRepairs() bool {
+	if s.sharesRepairWait() {
+		return s.RepairsSince != 0 && s.RepairsRack == s.rackOf(s.subjects[0].node).String()
+	}
+	return s.RepairsSince >= s.Progress
+}
+
+func (s step) sharesRepairWait() bool { return s.at == beforeRestart && s.goesByRack(s.facts) }
+
+func (s step) repairWaitEnds() time.Time {
+	if s.isWaitingForRepairs() {
+		return time.UnixMilli(s.RepairsSince).Add(maxRepairWait)
+	}
+	return s.now.Add(maxRepairWait)
+}
 
 // runningRepairs holds the restart of a node that takes part in a repair, for a limited time.
 func (s step) runningRepairs() []Reason {
-	until := s.now.Add(maxRepairWait)
-	if s.isWaitingForRepairs() {
-		until = time.UnixMilli(s.RepairsSince).Add(maxRepairWait)
-	}
+	until := s.repairWaitEnds()
 	if !s.bearsRepairs || !s.now.Before(until) {
 		return nil
 	}
@@ -40,7 +51,10 @@ func (s step) noteRepairWait(waits []Reason) {
 	switch {
 	case s.isOutsideWindow():
 		s.RepairsSince = 0
-	case !s.isWaitingForRepairs() && slices.ContainsFunc(waits, isRepairWait):
+	case slices.ContainsFunc(waits, isRepairWait) && !s.isWaitingForRepairs():
 		s.RepairsSince = s.now.UnixMilli()
+		if s.sharesRepairWait() {
+			s.RepairsRack = s.rackOf(s.subjects[0].node).String()
+		}
 	}
 }

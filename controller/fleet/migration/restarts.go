@@ -13,8 +13,16 @@ import (
 // restartNext prepares nodes and, if all gates are open, lets the next ones restart. It returns what the run waits for.
 func (r *run) restartNext(f facts) []Reason {
 	next := r.nextMembers(f)
-	if len(next) == 0 {
+	switch {
+	case len(next) > 0:
+	case len(r.restartingMembers(f)) > 0:
+		return nil
+	default:
 		return r.awaitPods(f)
+	}
+
+	if r.changesRack(f, next) && r.Asked < r.Progress { // each node knows only its own hints
+		r.requestHealth(f)
 	}
 
 	edit := r.stepOf(f, beforeEdit, next)
@@ -23,58 +31,79 @@ func (r *run) restartNext(f facts) []Reason {
 	}
 	edit.prepare()
 
-	waits := r.stepOf(f, beforeRestart, next).try()
+	restart := r.stepOf(f, beforeRestart, next)
+	waits := restart.try()
 	if len(waits) > 0 {
-		return r.refreshForRestart(f, next, waits)
+		return restart.refreshForRestart(waits)
 	}
 
 	for _, m := range next {
 		if f.node(m.node).Migration.Hook {
-			m.Until = f.now.Add(restartPermitTTL).UnixMilli()
+			r.permit(f, m)
 		} else {
 			waits = append(waits, Reason{Code: "restart-by-hand", Node: m.node, NeedsPerson: true,
 				Message: resource.Last(m.node) + " is ready for its restart", Remedy: "on that node, run `nodetool drain` and restart Cassandra"})
 		}
 	}
-	return r.refreshForRestart(f, next, append(waits, r.restartReasons(f)...))
+	if r.hasPermit() {
+		return waits
+	}
+	return restart.refreshForRestart(waits)
+}
+
+func (r *run) permit(f facts, m *member) {
+	m.Until = f.now.Add(restartPermitTTL).UnixMilli()
+	if f.restartsRacks {
+		r.Last = m.node
+	}
+}
+
+func (r *run) hasPermit() bool {
+	return slices.ContainsFunc(r.members, func(m *member) bool { return m.Until != 0 })
 }
 
 // prepare lets the subjects edit their files. Once a node has tried the new settings, the others do so together, unless those
 // settings can cut off a client.
 func (s step) prepare() {
-	isTried := s.Back || slices.ContainsFunc(s.members, func(m *member) bool { return m.Done && m.Step != 0 })
+	isTried := s.Back || s.countRestarted() > 0
 	isHarmless := !s.restrictsAccess() && s.impact == clientImpact{}
 
 	for _, m := range s.members {
-		mayPrepare := isTried && isHarmless || slices.Contains(s.subjects, m)
-		if s.needsStep(m) && m.Step == 0 && mayPrepare {
+		if m.Step != 0 || !s.needsStep(m) {
+			continue
+		}
+		if slices.Contains(s.subjects, m) || isTried && (isHarmless || s.mayPrepareDown(m)) {
 			m.Step = s.index
 		}
 	}
 }
 
-// nextMembers returns the members that restart next: up to f.width nodes of the first unfinished wave. It leaves pods to their manifest.
-func (r *run) nextMembers(f facts) (next []*member) {
-	if i := slices.IndexFunc(r.members, func(m *member) bool { return f.needsStep(m) && r.isCutOff(f, m) }); i >= 0 {
-		return []*member{r.members[i]}
-	}
-
-	waves := rollout.Waves(f.nodes)
-	if m := r.nextCanary(f, waves); m != nil {
-		return []*member{m}
-	}
-
-	for _, w := range waves {
+// nextMembers returns the members that restart next. They are of one rack. It leaves pods to their manifest.
+func (r *run) nextMembers(f facts) []*member {
+	var order []*member
+	for _, w := range rollout.Waves(f.nodes) {
 		for _, n := range w.Nodes {
-			if m := r.member(n.Node); f.needsStep(m) && len(next) < f.width {
-				next = append(next, m)
+			if m := r.member(n.Node); f.needsStep(m) && !f.isRestarting(m) {
+				order = append(order, m)
 			}
 		}
-		if len(next) > 0 {
-			break
-		}
 	}
-	return next
+	order = r.postponeHeld(f, order)
+
+	single := r.nextCanary(f, order)
+	if i := slices.IndexFunc(r.members, func(m *member) bool { return f.needsStep(m) && r.isCutOff(f, m) }); i >= 0 {
+		single = r.members[i]
+	}
+
+	switch {
+	case len(order) == 0, r.podsGoFirst(f), single != nil && r.hasPermit():
+		return nil
+	case single != nil:
+		return []*member{single}
+	case !f.restartsRacks:
+		return r.nextBatch(f)
+	}
+	return r.fillPlaces(f, order)
 }
 
 // missingChanges returns the changes that the member's cassandra.yaml needs for the current level.

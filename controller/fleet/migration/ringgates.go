@@ -13,14 +13,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// unfitNodes lets a pass of the way back begin, so that the other nodes can be prepared.
+// unfitNodes lets a pass begin without a node that is down, and any pass of the way back, so that the other nodes can be prepared.
 func (s step) unfitNodes() (out []Reason) {
 	if s.at == beforePass && s.Back {
 		return nil
 	}
 
 	for _, m := range s.subjects {
-		out = append(out, unfitReasons(s.node(m.node))...)
+		if s.at != beforePass || !s.isDown(m.node) {
+			out = append(out, unfitReasons(s.node(m.node))...)
+		}
 	}
 	return out
 }
@@ -104,7 +106,11 @@ func (s step) membersWithoutAgent() []Reason {
 }
 
 // unsettledRing has the gates that migrations share with rollouts: a member is down, joins or renews, or the cluster is frozen.
-func (s step) unsettledRing() []Reason { return s.rolloutGates }
+func (s step) unsettledRing() []Reason {
+	return slices.DeleteFunc(slices.Clone(s.rolloutGates), func(x Reason) bool {
+		return s.excused[x.Node] && slices.Contains([]string{memberDown, agentAway, "other-moves", "other-unproved"}, x.Code)
+	})
+}
 
 func (s step) closedWindow() []Reason { return s.window }
 
@@ -137,25 +143,25 @@ func (s step) oldAnswers() []Reason {
 // unhealthyRing counts only the answers since the last restart.
 func (s step) unhealthyRing() []Reason {
 	if s.at == beforeRestart && s.asksWitnesses(s.facts) {
-		return s.witnessReasons(s.facts, s.subjects)
+		return s.witnessReasons()
 	}
 	if !s.hasRecentRequest(s.facts) {
 		return []Reason{checkingReason}
 	}
 
 	// Two answers are enough for a reload. A restart waits for all of them, because any member may have begun a repair.
-	out := holdsSince(s.facts, s.subjects, s.Look)
+	out := s.holdsSince(s.Look)
 	if len(out) == 0 && !s.allAnswered(s.Look) {
 		return []Reason{checkingReason}
 	}
 	return out
 }
 
-// holdsSince returns what the answers to some health requests, and to all later ones, have against a restart of these nodes.
-func holdsSince(f facts, next []*member, looks ...uint64) (out []Reason) {
+// holdsSince returns what the answers to some health requests, and to all later ones, have against the step.
+func (s step) holdsSince(looks ...uint64) (out []Reason) {
 	for _, look := range looks {
-		weighed := f.health.Weigh(ring.Need{Look: look})
-		for _, m := range next {
+		weighed := s.health.Weigh(ring.Need{Look: look, Excused: s.excused})
+		for _, m := range s.subjects {
 			for _, h := range weighed.Holds(m.node) {
 				x := Reason{Code: h.Code, Message: h.Text, Shown: h.Shown, Remedy: rollout.Remedy(h.Code)}
 				if h.Code == "health-unknown" {

@@ -62,9 +62,13 @@ func (r *run) passwordsNeeded(purpose string) Reason {
 	return Reason{Code: PasswordsNeeded, NeedsPerson: true, Message: "CSM needs your passwords " + purpose, Remedy: r.secureCommand() + " sends them"}
 }
 
+func (r *run) lacksRoles() bool {
+	return r.Secure != nil && !r.Back && !r.Secure.RolesWritten && len(r.roleStages()) > 0
+}
+
 // rolesDue reports whether the roles come next. They do as soon as all nodes accept TLS from the controllers.
 func (r *run) rolesDue() bool {
-	return r.Secure != nil && !r.Back && !r.Secure.RolesWritten && len(r.roleStages()) > 0 && !r.passInProgress() &&
+	return r.lacksRoles() && !r.passInProgress() &&
 		!slices.ContainsFunc(r.members, func(m *member) bool { return !r.settingsAt(m, r.Level).Client.AcceptsTLS() })
 }
 

@@ -32,8 +32,11 @@ type run struct {
 	Turning bool
 	// Progress is when a pass last began or a node last finished.
 	Progress int64
-	// RepairsSince is when a restart last began to wait for repairs.
-	RepairsSince int64 `json:",omitempty"`
+	// Last is the node whose restart began last.
+	Last string `json:",omitempty"`
+	// RepairsSince is when a restart last began to wait for repairs. In a pass that goes by rack, all of RepairsRack share that wait.
+	RepairsSince int64  `json:",omitempty"`
+	RepairsRack  string `json:",omitempty"`
 	// Timed restarts have taken TimedMs in all.
 	Timed   int   `json:",omitempty"`
 	TimedMs int64 `json:",omitempty"`
@@ -98,6 +101,8 @@ type securing struct {
 	RolesWritten, Finishing, RolesFinished, Proving bool
 	// RetiresAgain is true if an earlier run retired the role cassandra, and the cluster still requires that.
 	RetiresAgain bool `json:",omitempty"`
+	// FailedLogins are from the pass that turns on logins.
+	FailedLogins []failedLogin `json:",omitempty"`
 }
 
 func (s *securing) skips(stage string) bool { return slices.Contains(s.Skipped, stage) }

@@ -46,6 +46,8 @@ type SecureClient struct {
 // SecureProgress is the part of a migration that only the goal Secure has.
 type SecureProgress struct {
 	Windows      []string      `json:"windows,omitempty" doc:"nodes restart only then, UTC"`
+	ByRack       bool          `json:"byRack,omitempty"`
+	WholeRacks   bool          `json:"wholeRacks,omitempty"`
 	Stages       []SecureStage `json:"stages"`
 	RolesWritten bool          `json:"rolesWritten" doc:"setLogins has succeeded, and may be repeated"`
 	Roles        []string      `json:"roles" doc:"whose passwords the migration has set"`
@@ -99,8 +101,8 @@ func (r *run) secureProgress() *SecureProgress {
 	if r.Secure == nil {
 		return nil
 	}
-	v := &SecureProgress{Windows: r.Spec.Windows, Stages: r.describeStages(), RolesWritten: r.Secure.RolesWritten,
-		Roles: append([]string{}, r.Secure.Created...), Proofs: []SecureProof{}}
+	v := &SecureProgress{Windows: r.Spec.Windows, ByRack: r.Spec.ByRack, WholeRacks: r.Spec.WholeRacks, Stages: r.describeStages(),
+		RolesWritten: r.Secure.RolesWritten, Roles: append([]string{}, r.Secure.Created...), Proofs: []SecureProof{}}
 	if r.State == Done {
 		for _, name := range r.attempts() {
 			v.Proofs = append(v.Proofs, SecureProof{name, attemptTitles[name], len(r.members), state.Time(r.Ended)})

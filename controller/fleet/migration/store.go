@@ -46,12 +46,14 @@ func Module() state.Module {
 			{Number: schemaUndoInOrder, Opens: "rollbacks of several migrations, newest first"},
 			{Number: schemaPatches, Opens: "securing a ring in pods by patches of its manifest (csm cluster secure --manifest)"},
 			{Number: schemaEachRestart, Opens: "migrations that check the clients before each restart, and follow a ring that grows or shrinks"},
-			{Number: schemaOneWatch, Opens: "one quiet period for all canaries, which resume can shorten"}},
+			{Number: schemaOneWatch, Opens: "one quiet period for all canaries, which resume can shorten"},
+			{Number: schemaRacks, Opens: "securing by rack, and restarts beside a node that is down (csm cluster secure --by-rack)"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, nodetarget.Since, applyStart)
 			state.HandleSince(r, nodetarget.Since, applyAdvance)
 			state.HandleSince(r, nodetarget.Since, applySet)
 			state.HandleSince(r, schemaSecure, applyRoles)
+			state.HandleSince(r, schemaRacks, applyFailedLogins)
 			state.HandleSince(r, protection.Schema, applyInherit)
 			state.HandleSince(r, protection.Schema, applyTakeOver)
 		},

@@ -176,7 +176,7 @@ func (r *run) describeProgress(ctx context.Context, q state.Querier, now time.Ti
 func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {
 	v := MigrationNode{Node: n.Node, Datacenter: n.Datacenter, Rack: n.Rack, Phase: "preparing"}
 	switch phase := phaseOf(m, n); {
-	case isRestarting(n) || m.Until != 0:
+	case f.isRestarting(m):
 		v.Phase, v.Detail = "restarting", n.Migration.GetDetail()
 	case m.Done && !r.Turning:
 		v.Phase = "done"
@@ -188,6 +188,9 @@ func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {
 		v.Phase, v.Detail = "failed", n.Migration.Detail
 	case phase == agentv1.StepPhase_STEP_PHASE_READY:
 		v.Phase = "ready"
+	}
+	if f.isDown(m.node) && v.Detail == "" && v.Phase != "restarting" {
+		v.Detail = "Cassandra is down"
 	}
 	if !r.Turning {
 		v.Changes = r.missingChanges(m, n)

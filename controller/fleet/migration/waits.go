@@ -38,7 +38,7 @@ func (m Migration) wait(now time.Time) (health.Condition, bool) {
 	// period must not hide a problem that will still be there at its end.
 	reasons := slices.DeleteFunc(slices.Clone(m.Awaits), func(r Reason) bool {
 		isUnderWay := (r.Code == checkingReason.Code || r.Code == "restarting") && r.Remedy == ""
-		endsInTime := isWindow(r) || isQuietPeriod(r) || isRepairWait(r)
+		endsInTime := isWindow(r) || isQuietPeriod(r) || isRepairWait(r) || isHintWait(r)
 		return isUnderWay || endsInTime
 	})
 

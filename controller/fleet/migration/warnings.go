@@ -49,6 +49,10 @@ func (d *draft) advise(p MigrationPlan) advice {
 			a.warn("stays open: %s; %s", door.Message, door.Remedy)
 		}
 	}
+	if d.Spec.WholeRacks {
+		a.warn("while a whole rack restarts, the others carry its load: half as much again with three racks. " +
+			"A client whose contact points are all in that rack cannot start")
+	}
 	if p.editsScript() {
 		a.warn("CSM appends to cassandra-env.sh, so a package upgrade keeps the old script, and a new Cassandra may not start with it. "+
 			"At each upgrade install the package's script, then run `csm protection repair %s` "+

@@ -69,7 +69,7 @@ func (s step) keepWatch() {
 	}
 
 	s.noteCanaries()
-	if w.isPassive || len(blindNodes(s.facts, w.withTLS)) > 0 || !r.hasNewAnswers(s.facts) {
+	if w.isPassive || len(s.neededBlindNodes()) > 0 || !r.hasNewAnswers(s.facts) {
 		return
 	}
 
@@ -91,7 +91,7 @@ func (s step) unwatchedClients() []Reason {
 	if w == nil {
 		return nil
 	}
-	if blind := blindNodes(s.facts, w.withTLS); len(blind) > 0 || w.isPassive {
+	if blind := s.neededBlindNodes(); len(blind) > 0 || w.isPassive {
 		return blind
 	}
 
@@ -104,6 +104,14 @@ func (s step) unwatchedClients() []Reason {
 			Remedy:  "wait, or shorten it with `csm migration resume --quiet-period ... --reason ...`"}}
 	}
 	return nil
+}
+
+// neededBlindNodes leaves out the nodes whose clients show on the others: those that are down, and those of a rack that is restarting.
+func (s step) neededBlindNodes() []Reason {
+	inRackTurn := s.at == beforeEdit && s.continuesRack(s.facts, s.subjects)
+	return slices.DeleteFunc(blindNodes(s.facts, s.watch.withTLS), func(x Reason) bool {
+		return inRackTurn && s.excused[x.Node] && s.shareRack(x.Node, s.Last) || s.hasStandIn(x.Node)
+	})
 }
 
 // blindNodes returns a reason for each node that cannot list all the clients that a step may cut off.

@@ -51,6 +51,10 @@ func (r *run) noteRestart(f facts, restarted *member) {
 		return
 	}
 
+	if r.hasWidened(f) { // the whole ring is asked before the next rack
+		return
+	}
+
 	if r.WitnessLook != 0 {
 		for _, m := range r.members {
 			m.Recent = false
@@ -60,22 +64,28 @@ func (r *run) noteRestart(f facts, restarted *member) {
 }
 
 // witnessReasons needs new answers of the witnesses, and no objection in any other answer since the whole ring was asked.
-func (r *run) witnessReasons(f facts, next []*member) []Reason {
-	if !r.Watching || !f.allAnswered(r.Look) || !r.coversRestart(f, next) {
+func (s step) witnessReasons() []Reason {
+	if !s.Watching || !s.allAnswered(s.Look) || !s.hasAskedWitnesses() {
 		return []Reason{checkingReason}
 	}
 
-	out := holdsSince(f, next, r.Look, r.WitnessLook)
-	if len(out) == 0 && !r.witnessesAnswered(f) {
+	looks := []uint64{s.Look, s.WitnessLook}
+	if s.continuesRack(s.facts, s.subjects) {
+		looks = looks[:1]
+	}
+
+	out := s.holdsSince(looks...)
+	if len(out) == 0 && !s.witnessesAnswered(s.facts) {
 		return []Reason{checkingReason}
 	}
 	return out
 }
 
-// coversRestart reports whether a recent request to witnesses has included these members.
-func (r *run) coversRestart(f facts, next []*member) bool {
-	isRecent := r.WitnessLook != 0 && f.now.Sub(time.UnixMilli(r.WitnessAsked)) < healthValidFor
-	return isRecent && !slices.ContainsFunc(next, func(m *member) bool { return m.Look != r.WitnessLook })
+// hasAskedWitnesses reports whether a recent request to witnesses has included the subjects. Within a rack, any recent one serves.
+func (s step) hasAskedWitnesses() bool {
+	isRecent := s.WitnessLook != 0 && s.now.Sub(time.UnixMilli(s.WitnessAsked)) < healthValidFor
+	isLeftOut := func(m *member) bool { return m.Look != s.WitnessLook }
+	return isRecent && (s.continuesRack(s.facts, s.subjects) || !slices.ContainsFunc(s.subjects, isLeftOut))
 }
 
 func (r *run) witnessesAnswered(f facts) bool {
@@ -86,13 +96,14 @@ func (r *run) witnessesAnswered(f facts) bool {
 }
 
 // refreshForRestart is refreshHealth while a pass waits for its next restart.
-func (r *run) refreshForRestart(f facts, next []*member, reasons []Reason) []Reason {
+func (s step) refreshForRestart(reasons []Reason) []Reason {
+	r, f := s.run, s.facts
+
 	switch {
-	case slices.ContainsFunc(r.members, func(m *member) bool { return m.Until != 0 }):
 	case f.isOutsideWindow():
 		r.stopWatching()
-		isByHand := slices.ContainsFunc(next, func(m *member) bool { return !f.node(m.node).Migration.GetHook() })
-		r.Asleep = len(reasons) == 1 && isWindow(reasons[0]) && !isByHand
+		isByHand := slices.ContainsFunc(s.subjects, func(m *member) bool { return !f.node(m.node).Migration.GetHook() })
+		r.Asleep = len(reasons) == 1 && isWindow(reasons[0]) && !isByHand && !r.hasPermit()
 	case !r.asksWitnesses(f):
 		r.refreshHealth(f, reasons)
 	case !r.Watching:
@@ -100,18 +111,29 @@ func (r *run) refreshForRestart(f facts, next []*member, reasons []Reason) []Rea
 		r.requestHealth(f)
 	case !f.allAnswered(r.Look):
 		r.refreshHealth(f, reasons)
-	case !r.coversRestart(f, next), r.isRequestDue(f, reasons, r.WitnessAsked, ring.HealthRequestInterval, r.witnessesAnswered(f)):
-		r.askWitnesses(f, next)
+	case slices.ContainsFunc(reasons, s.isOldOutage) && f.now.Sub(time.UnixMilli(r.Asked)) >= f.healthInterval():
+		r.requestHealth(f)
+	case !s.hasAskedWitnesses(), r.isRequestDue(f, reasons, r.WitnessAsked, ring.HealthRequestInterval, r.witnessesAnswered(f)):
+		s.askWitnesses()
 	}
 	return reasons
 }
 
+// isOldOutage reports whether a reason is about a node that runs again after an outage. The whole ring may still list it as down.
+func (s step) isOldOutage(x Reason) bool {
+	return x.Code == memberDown && s.isMissing(x.Node) && isServing(s.node(x.Node)) && !s.mayBeCutOff(s.facts, x.Node)
+}
+
 // askWitnesses asks the next and the last members to restart, their witnesses, the nodes that object, and those that do not watch.
-func (r *run) askWitnesses(f facts, next []*member) {
+func (s step) askWitnesses() {
+	r, f, next := s.run, s.facts, s.subjects
 	r.WitnessLook, r.WitnessAsked = f.index, f.now.UnixMilli()
+	if r.continuesRack(f, next) {
+		next = next[:1]
+	}
 
 	subjects := map[string]bool{}
-	asked := f.health.Objectors(r.Look, maxObjectors)
+	asked := f.health.Objectors(r.Look, maxObjectors, s.excused)
 	for i, m := range r.members {
 		if m.Recent || slices.Contains(next, m) {
 			subjects[m.node] = true

@@ -46,6 +46,9 @@ type MemberHealth struct {
 	// Outside is true if the node is enrolled but not a member: it left the ring or never owned a token. Gates do not
 	// wait for it.
 	Outside bool `json:"-"`
+
+	// hints belong to the same report as Works.
+	hints *agentv1.Hints
 }
 
 // Work is an operation that must not be interrupted.
@@ -134,6 +137,7 @@ func membersHealth(ctx context.Context, q state.Querier, cluster string, all map
 		m.Outside = left.isOutside(*m)
 		if own, ok := all[m.Node]; ok && own.counts {
 			m.Works, m.Unseen, m.Look, m.Seen = worksOf(own.facts), own.facts.WorksUnseen, own.look, own.seen
+			m.hints = own.facts.Hints
 		} else if m.Node != "" {
 			m.Unseen = "its agent has not told, or is not connected"
 		}

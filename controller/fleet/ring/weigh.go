@@ -32,13 +32,15 @@ type Need struct {
 	Without []string
 	// NoRepairs lets a repair on any member hold every node.
 	NoRepairs bool
+	// Excused lists the nodes that may be down, because the caller has judged their replicas itself.
+	Excused map[string]bool
 }
 
 func (n Need) isStrict() bool { return n.Look > 0 || !n.After.IsZero() || n.Probe }
 
 // expectsReport reports whether a member is expected to report on the others.
 func (n Need) expectsReport(m *MemberHealth) bool {
-	return !m.neverStarted() && !m.Outside && !slices.Contains(n.Without, m.HostID)
+	return !m.neverStarted() && !m.Outside && !slices.Contains(n.Without, m.HostID) && !n.Excused[m.Node]
 }
 
 // Weighed is the evaluated health of a ring, computed once for callers that check many nodes.
@@ -141,7 +143,7 @@ func (w Weighed) agentlessSuffix() string {
 
 // findProblems returns the problems of a member, from its witnesses and from its own running operations.
 func (m *MemberHealth) findProblems(need Need) []HealthReason {
-	return append(m.reportProblems(m.freshWitnesses(need)), m.busyReasons(need)...)
+	return append(m.reportProblems(m.freshWitnesses(need), need.Excused), m.busyReasons(need)...)
 }
 
 // busyReasons returns a reason if the member's agent reports running operations.
@@ -179,7 +181,7 @@ func (m MemberHealth) freshWitnesses(need Need) []Witness {
 }
 
 // reportProblems returns each problem that the witnesses report about a member.
-func (m MemberHealth) reportProblems(witnesses []Witness) (out []HealthReason) {
+func (m MemberHealth) reportProblems(witnesses []Witness, excused map[string]bool) (out []HealthReason) {
 	say := func(code string, shown wording.Code, text, node, others string) {
 		out = append(out, HealthReason{code, fmt.Sprintf(text, node, others), wording.Message{Code: shown, Node: node, Others: others}})
 	}
@@ -189,10 +191,14 @@ func (m MemberHealth) reportProblems(witnesses []Witness) (out []HealthReason) {
 		switch {
 		case w.Lacks:
 			lack = append(lack, resource.Short(w.Node))
+		case !w.Up && excused[m.Node]:
 		case !w.Up:
 			down = append(down, resource.Short(w.Node))
 		case w.State != "normal":
 			moving = append(moving, fmt.Sprintf("%s says %s", resource.Short(w.Node), w.State))
+		}
+		if len(excused) > 0 && w.Probe != nil && w.Probe.ignoresRacks() {
+			continue
 		}
 		for _, a := range w.probeAnswers() {
 			if !a.OK && a.Consistency != "ALL" { // ALL is only informational: gossip already reports a member that is down
@@ -225,7 +231,10 @@ func unprobedSuffix(ws []Witness) string {
 }
 
 // Objects reports whether the witness has a problem with its member.
-func (w Witness) Objects() bool { return len(MemberHealth{}.reportProblems([]Witness{w})) > 0 }
+func (w Witness) Objects() bool { return len(MemberHealth{}.reportProblems([]Witness{w}, nil)) > 0 }
+
+// ignoresRacks is true for the default table. Cassandra ships it with SimpleStrategy, so one rack can hold its quorum.
+func (p *RangeProbe) ignoresRacks() bool { return strings.HasPrefix(p.Table, "system_distributed.") }
 
 func (w Witness) probeAnswers() []ProbeAnswer {
 	if w.Probe == nil {
@@ -250,14 +259,15 @@ func firstOf(all []string, n int) []string {
 }
 
 // Objectors returns up to limit nodes whose answers since a request hold restarts back, the oldest answers first.
-func (h RingHealth) Objectors(since uint64, limit int) []string {
+// excused is as in Need.
+func (h RingHealth) Objectors(since uint64, limit int, excused map[string]bool) []string {
 	looks := map[string]uint64{}
 	for _, m := range h.Members {
 		if len(m.Works) > 0 {
 			looks[m.Node] = m.Look
 		}
 		for _, w := range m.Witnesses {
-			if w.Look >= since && w.Objects() && !m.Outside {
+			if w.Look >= since && !m.Outside && len(m.reportProblems([]Witness{w}, excused)) > 0 {
 				looks[w.Node] = w.Look
 			}
 		}

@@ -1901,7 +1901,9 @@ type HealthFacts struct {
 	// Keyspaces of which some data has one replica: it cannot be read while that node restarts.
 	SingleReplica []string `protobuf:"bytes,9,rep,name=single_replica,json=singleReplica,proto3" json:"single_replica,omitempty"`
 	// How replicas are placed; missing when the keyspaces were not read.
-	Placement     *Placement `protobuf:"bytes,10,opt,name=placement,proto3" json:"placement,omitempty"`
+	Placement *Placement `protobuf:"bytes,10,opt,name=placement,proto3" json:"placement,omitempty"`
+	// Absent from older agents.
+	Hints         *Hints `protobuf:"bytes,11,opt,name=hints,proto3" json:"hints,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2006,6 +2008,68 @@ func (x *HealthFacts) GetPlacement() *Placement {
 	return nil
 }
 
+func (x *HealthFacts) GetHints() *Hints {
+	if x != nil {
+		return x.Hints
+	}
+	return nil
+}
+
+// Hints are the writes that this node has kept for members that were down.
+type Hints struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The members that have not received all of theirs: UUIDs of 16 bytes. The most recently written come first.
+	HostIds [][]byte `protobuf:"bytes,1,rep,name=host_ids,json=hostIds,proto3" json:"host_ids,omitempty"`
+	// Why they are not known; empty if they are.
+	Unseen        string `protobuf:"bytes,2,opt,name=unseen,proto3" json:"unseen,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Hints) Reset() {
+	*x = Hints{}
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Hints) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Hints) ProtoMessage() {}
+
+func (x *Hints) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Hints.ProtoReflect.Descriptor instead.
+func (*Hints) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Hints) GetHostIds() [][]byte {
+	if x != nil {
+		return x.HostIds
+	}
+	return nil
+}
+
+func (x *Hints) GetUnseen() string {
+	if x != nil {
+		return x.Unseen
+	}
+	return ""
+}
+
 // Placement says whether nodes of one rack may hold two replicas of the same data. system_distributed and system_traces, of which no
 // application reads, do not count.
 type Placement struct {
@@ -2013,14 +2077,18 @@ type Placement struct {
 	// The most replicas that a keyspace placed by rack wants in one data centre: with as many racks, each holds one.
 	Replicas uint32 `protobuf:"varint,1,opt,name=replicas,proto3" json:"replicas,omitempty"`
 	// Keyspaces with several replicas that are placed without regard to racks.
-	Scattered     []string `protobuf:"bytes,2,rep,name=scattered,proto3" json:"scattered,omitempty"`
+	Scattered []string `protobuf:"bytes,2,rep,name=scattered,proto3" json:"scattered,omitempty"`
+	// A keyspace that loses QUORUM if one replica is down in each of its data centres; empty if there is none. Absent from older agents.
+	Thin *string `protobuf:"bytes,3,opt,name=thin,proto3,oneof" json:"thin,omitempty"`
+	// The fewest replicas of system_auth in a data centre; 1 if they are not placed by rack. 0 from older agents.
+	AuthReplicas  uint32 `protobuf:"varint,4,opt,name=auth_replicas,json=authReplicas,proto3" json:"auth_replicas,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2032,7 +2100,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2045,7 +2113,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Placement) GetReplicas() uint32 {
@@ -2060,6 +2128,20 @@ func (x *Placement) GetScattered() []string {
 		return x.Scattered
 	}
 	return nil
+}
+
+func (x *Placement) GetThin() string {
+	if x != nil && x.Thin != nil {
+		return *x.Thin
+	}
+	return ""
+}
+
+func (x *Placement) GetAuthReplicas() uint32 {
+	if x != nil {
+		return x.AuthReplicas
+	}
+	return 0
 }
 
 // RangeProbe read one token of a table of which a named member holds a replica.
@@ -2077,7 +2159,7 @@ type RangeProbe struct {
 
 func (x *RangeProbe) Reset() {
 	*x = RangeProbe{}
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2089,7 +2171,7 @@ func (x *RangeProbe) String() string {
 func (*RangeProbe) ProtoMessage() {}
 
 func (x *RangeProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2102,7 +2184,7 @@ func (x *RangeProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeProbe.ProtoReflect.Descriptor instead.
 func (*RangeProbe) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RangeProbe) GetHostId() []byte {
@@ -2154,7 +2236,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2166,7 +2248,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2179,7 +2261,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ProbeAnswer) GetConsistency() string {
@@ -2217,7 +2299,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2229,7 +2311,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2242,7 +2324,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Work) GetKind() string {
@@ -2278,7 +2360,7 @@ type PlaintextClient struct {
 
 func (x *PlaintextClient) Reset() {
 	*x = PlaintextClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2372,7 @@ func (x *PlaintextClient) String() string {
 func (*PlaintextClient) ProtoMessage() {}
 
 func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2385,7 @@ func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaintextClient.ProtoReflect.Descriptor instead.
 func (*PlaintextClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PlaintextClient) GetAddress() string {
@@ -2348,7 +2430,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2442,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2455,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Finding) GetCode() string {
@@ -2437,7 +2519,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2449,7 +2531,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2462,7 +2544,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Port) GetKind() PortKind {
@@ -2524,7 +2606,7 @@ type StoreFacts struct {
 
 func (x *StoreFacts) Reset() {
 	*x = StoreFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2618,7 @@ func (x *StoreFacts) String() string {
 func (*StoreFacts) ProtoMessage() {}
 
 func (x *StoreFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2631,7 @@ func (x *StoreFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreFacts.ProtoReflect.Descriptor instead.
 func (*StoreFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *StoreFacts) GetStore() string {
@@ -2714,7 +2796,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2726,7 +2808,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2739,7 +2821,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JoinRequest) GetMethod() string {
@@ -2837,7 +2919,7 @@ type Possession struct {
 
 func (x *Possession) Reset() {
 	*x = Possession{}
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +2931,7 @@ func (x *Possession) String() string {
 func (*Possession) ProtoMessage() {}
 
 func (x *Possession) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +2944,7 @@ func (x *Possession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Possession.ProtoReflect.Descriptor instead.
 func (*Possession) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Possession) GetChain() [][]byte {
@@ -2897,7 +2979,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +2991,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +3004,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JoinResponse) GetNode() string {
@@ -2977,7 +3059,7 @@ type RenewIdentityRequest struct {
 
 func (x *RenewIdentityRequest) Reset() {
 	*x = RenewIdentityRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2989,7 +3071,7 @@ func (x *RenewIdentityRequest) String() string {
 func (*RenewIdentityRequest) ProtoMessage() {}
 
 func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3002,7 +3084,7 @@ func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityRequest.ProtoReflect.Descriptor instead.
 func (*RenewIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RenewIdentityRequest) GetCsr() []byte {
@@ -3023,7 +3105,7 @@ type RenewIdentityResponse struct {
 
 func (x *RenewIdentityResponse) Reset() {
 	*x = RenewIdentityResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3035,7 +3117,7 @@ func (x *RenewIdentityResponse) String() string {
 func (*RenewIdentityResponse) ProtoMessage() {}
 
 func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3048,7 +3130,7 @@ func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityResponse.ProtoReflect.Descriptor instead.
 func (*RenewIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RenewIdentityResponse) GetChain() [][]byte {
@@ -3079,7 +3161,7 @@ type SyncRequest struct {
 
 func (x *SyncRequest) Reset() {
 	*x = SyncRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3091,7 +3173,7 @@ func (x *SyncRequest) String() string {
 func (*SyncRequest) ProtoMessage() {}
 
 func (x *SyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3104,7 +3186,7 @@ func (x *SyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRequest.ProtoReflect.Descriptor instead.
 func (*SyncRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SyncRequest) GetMessage() isSyncRequest_Message {
@@ -3166,7 +3248,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3178,7 +3260,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3273,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Hello) GetAgent() *AgentFacts {
@@ -3257,7 +3339,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3269,7 +3351,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3282,7 +3364,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Report) GetAgent() *AgentFacts {
@@ -3351,7 +3433,7 @@ type SyncResponse struct {
 
 func (x *SyncResponse) Reset() {
 	*x = SyncResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3363,7 +3445,7 @@ func (x *SyncResponse) String() string {
 func (*SyncResponse) ProtoMessage() {}
 
 func (x *SyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3376,7 +3458,7 @@ func (x *SyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncResponse.ProtoReflect.Descriptor instead.
 func (*SyncResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SyncResponse) GetMessage() isSyncResponse_Message {
@@ -3507,7 +3589,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3519,7 +3601,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3532,7 +3614,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Target) GetNode() string {
@@ -3677,7 +3759,7 @@ type Frozen struct {
 
 func (x *Frozen) Reset() {
 	*x = Frozen{}
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3689,7 +3771,7 @@ func (x *Frozen) String() string {
 func (*Frozen) ProtoMessage() {}
 
 func (x *Frozen) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3702,7 +3784,7 @@ func (x *Frozen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frozen.ProtoReflect.Descriptor instead.
 func (*Frozen) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Frozen) GetActive() bool {
@@ -3783,7 +3865,7 @@ type StoreTarget struct {
 
 func (x *StoreTarget) Reset() {
 	*x = StoreTarget{}
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3795,7 +3877,7 @@ func (x *StoreTarget) String() string {
 func (*StoreTarget) ProtoMessage() {}
 
 func (x *StoreTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3808,7 +3890,7 @@ func (x *StoreTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreTarget.ProtoReflect.Descriptor instead.
 func (*StoreTarget) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StoreTarget) GetStore() string {
@@ -3928,7 +4010,7 @@ type Names struct {
 
 func (x *Names) Reset() {
 	*x = Names{}
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3940,7 +4022,7 @@ func (x *Names) String() string {
 func (*Names) ProtoMessage() {}
 
 func (x *Names) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3953,7 +4035,7 @@ func (x *Names) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Names.ProtoReflect.Descriptor instead.
 func (*Names) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Names) GetDns() []string {
@@ -4006,7 +4088,7 @@ type Control struct {
 
 func (x *Control) Reset() {
 	*x = Control{}
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4018,7 +4100,7 @@ func (x *Control) String() string {
 func (*Control) ProtoMessage() {}
 
 func (x *Control) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4031,7 +4113,7 @@ func (x *Control) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Control.ProtoReflect.Descriptor instead.
 func (*Control) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Control) GetSuspended() bool {
@@ -4132,7 +4214,7 @@ type ClaimMoveRequest struct {
 
 func (x *ClaimMoveRequest) Reset() {
 	*x = ClaimMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4144,7 +4226,7 @@ func (x *ClaimMoveRequest) String() string {
 func (*ClaimMoveRequest) ProtoMessage() {}
 
 func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4157,7 +4239,7 @@ func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveRequest.ProtoReflect.Descriptor instead.
 func (*ClaimMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ClaimMoveRequest) GetNode() string {
@@ -4238,7 +4320,7 @@ type ClaimMoveResponse struct {
 
 func (x *ClaimMoveResponse) Reset() {
 	*x = ClaimMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4250,7 +4332,7 @@ func (x *ClaimMoveResponse) String() string {
 func (*ClaimMoveResponse) ProtoMessage() {}
 
 func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4263,7 +4345,7 @@ func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveResponse.ProtoReflect.Descriptor instead.
 func (*ClaimMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ClaimMoveResponse) GetClaim() string {
@@ -4309,7 +4391,7 @@ type IssueCertificateRequest struct {
 
 func (x *IssueCertificateRequest) Reset() {
 	*x = IssueCertificateRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4321,7 +4403,7 @@ func (x *IssueCertificateRequest) String() string {
 func (*IssueCertificateRequest) ProtoMessage() {}
 
 func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4334,7 +4416,7 @@ func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateRequest.ProtoReflect.Descriptor instead.
 func (*IssueCertificateRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *IssueCertificateRequest) GetClaim() string {
@@ -4389,7 +4471,7 @@ type IssueCertificateResponse struct {
 
 func (x *IssueCertificateResponse) Reset() {
 	*x = IssueCertificateResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4401,7 +4483,7 @@ func (x *IssueCertificateResponse) String() string {
 func (*IssueCertificateResponse) ProtoMessage() {}
 
 func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4414,7 +4496,7 @@ func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateResponse.ProtoReflect.Descriptor instead.
 func (*IssueCertificateResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *IssueCertificateResponse) GetChain() [][]byte {
@@ -4458,7 +4540,7 @@ type RequestProofsRequest struct {
 
 func (x *RequestProofsRequest) Reset() {
 	*x = RequestProofsRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4470,7 +4552,7 @@ func (x *RequestProofsRequest) String() string {
 func (*RequestProofsRequest) ProtoMessage() {}
 
 func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4483,7 +4565,7 @@ func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsRequest.ProtoReflect.Descriptor instead.
 func (*RequestProofsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RequestProofsRequest) GetClaim() string {
@@ -4527,7 +4609,7 @@ type RequestProofsResponse struct {
 
 func (x *RequestProofsResponse) Reset() {
 	*x = RequestProofsResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4539,7 +4621,7 @@ func (x *RequestProofsResponse) String() string {
 func (*RequestProofsResponse) ProtoMessage() {}
 
 func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4552,7 +4634,7 @@ func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsResponse.ProtoReflect.Descriptor instead.
 func (*RequestProofsResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RequestProofsResponse) GetTasks() []string {
@@ -4585,7 +4667,7 @@ type ProofTask struct {
 
 func (x *ProofTask) Reset() {
 	*x = ProofTask{}
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4597,7 +4679,7 @@ func (x *ProofTask) String() string {
 func (*ProofTask) ProtoMessage() {}
 
 func (x *ProofTask) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4610,7 +4692,7 @@ func (x *ProofTask) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofTask.ProtoReflect.Descriptor instead.
 func (*ProofTask) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ProofTask) GetTask() string {
@@ -4667,7 +4749,7 @@ type IssueProbeRequest struct {
 
 func (x *IssueProbeRequest) Reset() {
 	*x = IssueProbeRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4679,7 +4761,7 @@ func (x *IssueProbeRequest) String() string {
 func (*IssueProbeRequest) ProtoMessage() {}
 
 func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4692,7 +4774,7 @@ func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeRequest.ProtoReflect.Descriptor instead.
 func (*IssueProbeRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *IssueProbeRequest) GetTask() string {
@@ -4720,7 +4802,7 @@ type IssueProbeResponse struct {
 
 func (x *IssueProbeResponse) Reset() {
 	*x = IssueProbeResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4732,7 +4814,7 @@ func (x *IssueProbeResponse) String() string {
 func (*IssueProbeResponse) ProtoMessage() {}
 
 func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4745,7 +4827,7 @@ func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeResponse.ProtoReflect.Descriptor instead.
 func (*IssueProbeResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *IssueProbeResponse) GetChain() [][]byte {
@@ -4780,7 +4862,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4792,7 +4874,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4805,7 +4887,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Proof) GetPort() *Port {
@@ -4896,7 +4978,7 @@ type ReportProofRequest struct {
 
 func (x *ReportProofRequest) Reset() {
 	*x = ReportProofRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4908,7 +4990,7 @@ func (x *ReportProofRequest) String() string {
 func (*ReportProofRequest) ProtoMessage() {}
 
 func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4921,7 +5003,7 @@ func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofRequest.ProtoReflect.Descriptor instead.
 func (*ReportProofRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReportProofRequest) GetTask() string {
@@ -4947,7 +5029,7 @@ type ReportProofResponse struct {
 
 func (x *ReportProofResponse) Reset() {
 	*x = ReportProofResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4959,7 +5041,7 @@ func (x *ReportProofResponse) String() string {
 func (*ReportProofResponse) ProtoMessage() {}
 
 func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4972,7 +5054,7 @@ func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofResponse.ProtoReflect.Descriptor instead.
 func (*ReportProofResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
 }
 
 // ProofResult tells the node what a neighbour saw.
@@ -4986,7 +5068,7 @@ type ProofResult struct {
 
 func (x *ProofResult) Reset() {
 	*x = ProofResult{}
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5080,7 @@ func (x *ProofResult) String() string {
 func (*ProofResult) ProtoMessage() {}
 
 func (x *ProofResult) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5093,7 @@ func (x *ProofResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofResult.ProtoReflect.Descriptor instead.
 func (*ProofResult) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ProofResult) GetTask() string {
@@ -5048,7 +5130,7 @@ type ReportMoveRequest struct {
 
 func (x *ReportMoveRequest) Reset() {
 	*x = ReportMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5142,7 @@ func (x *ReportMoveRequest) String() string {
 func (*ReportMoveRequest) ProtoMessage() {}
 
 func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,7 +5155,7 @@ func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveRequest.ProtoReflect.Descriptor instead.
 func (*ReportMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReportMoveRequest) GetClaim() string {
@@ -5151,7 +5233,7 @@ type MoveStep struct {
 
 func (x *MoveStep) Reset() {
 	*x = MoveStep{}
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5163,7 +5245,7 @@ func (x *MoveStep) String() string {
 func (*MoveStep) ProtoMessage() {}
 
 func (x *MoveStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5176,7 +5258,7 @@ func (x *MoveStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveStep.ProtoReflect.Descriptor instead.
 func (*MoveStep) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MoveStep) GetName() string {
@@ -5209,7 +5291,7 @@ type ReportMoveResponse struct {
 
 func (x *ReportMoveResponse) Reset() {
 	*x = ReportMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5221,7 +5303,7 @@ func (x *ReportMoveResponse) String() string {
 func (*ReportMoveResponse) ProtoMessage() {}
 
 func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5234,7 +5316,7 @@ func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveResponse.ProtoReflect.Descriptor instead.
 func (*ReportMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
 }
 
 // ReportInventoryRequest is everything the node's scan sees now.
@@ -5247,7 +5329,7 @@ type ReportInventoryRequest struct {
 
 func (x *ReportInventoryRequest) Reset() {
 	*x = ReportInventoryRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5259,7 +5341,7 @@ func (x *ReportInventoryRequest) String() string {
 func (*ReportInventoryRequest) ProtoMessage() {}
 
 func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5272,7 +5354,7 @@ func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryRequest.ProtoReflect.Descriptor instead.
 func (*ReportInventoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReportInventoryRequest) GetFound() []*FoundCertificate {
@@ -5300,7 +5382,7 @@ type FoundCertificate struct {
 
 func (x *FoundCertificate) Reset() {
 	*x = FoundCertificate{}
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5312,7 +5394,7 @@ func (x *FoundCertificate) String() string {
 func (*FoundCertificate) ProtoMessage() {}
 
 func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5325,7 +5407,7 @@ func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundCertificate.ProtoReflect.Descriptor instead.
 func (*FoundCertificate) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FoundCertificate) GetDer() []byte {
@@ -5386,7 +5468,7 @@ type ReportInventoryResponse struct {
 
 func (x *ReportInventoryResponse) Reset() {
 	*x = ReportInventoryResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5398,7 +5480,7 @@ func (x *ReportInventoryResponse) String() string {
 func (*ReportInventoryResponse) ProtoMessage() {}
 
 func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5411,7 +5493,7 @@ func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryResponse.ProtoReflect.Descriptor instead.
 func (*ReportInventoryResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{54}
 }
 
 var File_agent_v1_agent_proto protoreflect.FileDescriptor
@@ -5552,7 +5634,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x03tls\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x03tls\x12\x1a\n" +
 	"\bprotocol\x18\x06 \x01(\rR\bprotocol\x12 \n" +
 	"\vconnections\x18\a \x01(\rR\vconnections\x12\x14\n" +
-	"\x05fresh\x18U \x01(\rR\x05fresh\"\xb6\x03\n" +
+	"\x05fresh\x18U \x01(\rR\x05fresh\"\xe1\x03\n" +
 	"\vHealthFacts\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
 	"\x04look\x18\x02 \x01(\x04R\x04look\x12#\n" +
@@ -5564,10 +5646,17 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x06source\x18\b \x01(\tB\x06\xea\xe0\x18\x02\b R\x06source\x12/\n" +
 	"\x0esingle_replica\x18\t \x03(\tB\b\xea\xe0\x18\x04\b@\x102R\rsingleReplica\x125\n" +
 	"\tplacement\x18\n" +
-	" \x01(\v2\x17.csm.agent.v1.PlacementR\tplacement\"O\n" +
+	" \x01(\v2\x17.csm.agent.v1.PlacementR\tplacement\x12)\n" +
+	"\x05hints\x18\v \x01(\v2\x13.csm.agent.v1.HintsR\x05hints\"M\n" +
+	"\x05Hints\x12#\n" +
+	"\bhost_ids\x18\x01 \x03(\fB\b\xea\xe0\x18\x04\b\x10\x10\x10R\ahostIds\x12\x1f\n" +
+	"\x06unseen\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x06unseen\"\x9e\x01\n" +
 	"\tPlacement\x12\x1a\n" +
 	"\breplicas\x18\x01 \x01(\rR\breplicas\x12&\n" +
-	"\tscattered\x18\x02 \x03(\tB\b\xea\xe0\x18\x04\b@\x102R\tscattered\"\xc1\x01\n" +
+	"\tscattered\x18\x02 \x03(\tB\b\xea\xe0\x18\x04\b@\x102R\tscattered\x12\x1f\n" +
+	"\x04thin\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b@H\x00R\x04thin\x88\x01\x01\x12#\n" +
+	"\rauth_replicas\x18\x04 \x01(\rR\fauthReplicasB\a\n" +
+	"\x05_thin\"\xc1\x01\n" +
 	"\n" +
 	"RangeProbe\x12\x1f\n" +
 	"\ahost_id\x18\x01 \x01(\fB\x06\xea\xe0\x18\x02\b\x10R\x06hostId\x12 \n" +
@@ -5958,7 +6047,7 @@ func file_agent_v1_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_agent_v1_agent_proto_goTypes = []any{
 	(Mode)(0),                            // 0: csm.agent.v1.Mode
 	(StoreFormat)(0),                     // 1: csm.agent.v1.StoreFormat
@@ -5982,75 +6071,76 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*ClientFacts)(nil),                  // 19: csm.agent.v1.ClientFacts
 	(*SeenClient)(nil),                   // 20: csm.agent.v1.SeenClient
 	(*HealthFacts)(nil),                  // 21: csm.agent.v1.HealthFacts
-	(*Placement)(nil),                    // 22: csm.agent.v1.Placement
-	(*RangeProbe)(nil),                   // 23: csm.agent.v1.RangeProbe
-	(*ProbeAnswer)(nil),                  // 24: csm.agent.v1.ProbeAnswer
-	(*Work)(nil),                         // 25: csm.agent.v1.Work
-	(*PlaintextClient)(nil),              // 26: csm.agent.v1.PlaintextClient
-	(*Finding)(nil),                      // 27: csm.agent.v1.Finding
-	(*Port)(nil),                         // 28: csm.agent.v1.Port
-	(*StoreFacts)(nil),                   // 29: csm.agent.v1.StoreFacts
-	(*JoinRequest)(nil),                  // 30: csm.agent.v1.JoinRequest
-	(*Possession)(nil),                   // 31: csm.agent.v1.Possession
-	(*JoinResponse)(nil),                 // 32: csm.agent.v1.JoinResponse
-	(*RenewIdentityRequest)(nil),         // 33: csm.agent.v1.RenewIdentityRequest
-	(*RenewIdentityResponse)(nil),        // 34: csm.agent.v1.RenewIdentityResponse
-	(*SyncRequest)(nil),                  // 35: csm.agent.v1.SyncRequest
-	(*Hello)(nil),                        // 36: csm.agent.v1.Hello
-	(*Report)(nil),                       // 37: csm.agent.v1.Report
-	(*SyncResponse)(nil),                 // 38: csm.agent.v1.SyncResponse
-	(*Target)(nil),                       // 39: csm.agent.v1.Target
-	(*Frozen)(nil),                       // 40: csm.agent.v1.Frozen
-	(*StoreTarget)(nil),                  // 41: csm.agent.v1.StoreTarget
-	(*Names)(nil),                        // 42: csm.agent.v1.Names
-	(*Control)(nil),                      // 43: csm.agent.v1.Control
-	(*ClaimMoveRequest)(nil),             // 44: csm.agent.v1.ClaimMoveRequest
-	(*ClaimMoveResponse)(nil),            // 45: csm.agent.v1.ClaimMoveResponse
-	(*IssueCertificateRequest)(nil),      // 46: csm.agent.v1.IssueCertificateRequest
-	(*IssueCertificateResponse)(nil),     // 47: csm.agent.v1.IssueCertificateResponse
-	(*RequestProofsRequest)(nil),         // 48: csm.agent.v1.RequestProofsRequest
-	(*RequestProofsResponse)(nil),        // 49: csm.agent.v1.RequestProofsResponse
-	(*ProofTask)(nil),                    // 50: csm.agent.v1.ProofTask
-	(*IssueProbeRequest)(nil),            // 51: csm.agent.v1.IssueProbeRequest
-	(*IssueProbeResponse)(nil),           // 52: csm.agent.v1.IssueProbeResponse
-	(*Proof)(nil),                        // 53: csm.agent.v1.Proof
-	(*ReportProofRequest)(nil),           // 54: csm.agent.v1.ReportProofRequest
-	(*ReportProofResponse)(nil),          // 55: csm.agent.v1.ReportProofResponse
-	(*ProofResult)(nil),                  // 56: csm.agent.v1.ProofResult
-	(*ReportMoveRequest)(nil),            // 57: csm.agent.v1.ReportMoveRequest
-	(*MoveStep)(nil),                     // 58: csm.agent.v1.MoveStep
-	(*ReportMoveResponse)(nil),           // 59: csm.agent.v1.ReportMoveResponse
-	(*ReportInventoryRequest)(nil),       // 60: csm.agent.v1.ReportInventoryRequest
-	(*FoundCertificate)(nil),             // 61: csm.agent.v1.FoundCertificate
-	(*ReportInventoryResponse)(nil),      // 62: csm.agent.v1.ReportInventoryResponse
-	(*timestamppb.Timestamp)(nil),        // 63: google.protobuf.Timestamp
-	(*ControllerChoice)(nil),             // 64: csm.agent.v1.ControllerChoice
-	(*MigrationFacts)(nil),               // 65: csm.agent.v1.MigrationFacts
-	(*Observation)(nil),                  // 66: csm.agent.v1.Observation
-	(*durationpb.Duration)(nil),          // 67: google.protobuf.Duration
-	(*Controllers)(nil),                  // 68: csm.agent.v1.Controllers
-	(*MigrationTarget)(nil),              // 69: csm.agent.v1.MigrationTarget
-	(*UsageTarget)(nil),                  // 70: csm.agent.v1.UsageTarget
-	(*ProtectionTarget)(nil),             // 71: csm.agent.v1.ProtectionTarget
-	(*Signing)(nil),                      // 72: csm.agent.v1.Signing
-	(*PlaceOrderRequest)(nil),            // 73: csm.agent.v1.PlaceOrderRequest
-	(*ReportSecurityEventsRequest)(nil),  // 74: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 75: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 76: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 77: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 78: csm.agent.v1.GetRingLoginRequest
-	(*PlaceOrderResponse)(nil),           // 79: csm.agent.v1.PlaceOrderResponse
-	(*ReportSecurityEventsResponse)(nil), // 80: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 81: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 82: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 83: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 84: csm.agent.v1.GetRingLoginResponse
+	(*Hints)(nil),                        // 22: csm.agent.v1.Hints
+	(*Placement)(nil),                    // 23: csm.agent.v1.Placement
+	(*RangeProbe)(nil),                   // 24: csm.agent.v1.RangeProbe
+	(*ProbeAnswer)(nil),                  // 25: csm.agent.v1.ProbeAnswer
+	(*Work)(nil),                         // 26: csm.agent.v1.Work
+	(*PlaintextClient)(nil),              // 27: csm.agent.v1.PlaintextClient
+	(*Finding)(nil),                      // 28: csm.agent.v1.Finding
+	(*Port)(nil),                         // 29: csm.agent.v1.Port
+	(*StoreFacts)(nil),                   // 30: csm.agent.v1.StoreFacts
+	(*JoinRequest)(nil),                  // 31: csm.agent.v1.JoinRequest
+	(*Possession)(nil),                   // 32: csm.agent.v1.Possession
+	(*JoinResponse)(nil),                 // 33: csm.agent.v1.JoinResponse
+	(*RenewIdentityRequest)(nil),         // 34: csm.agent.v1.RenewIdentityRequest
+	(*RenewIdentityResponse)(nil),        // 35: csm.agent.v1.RenewIdentityResponse
+	(*SyncRequest)(nil),                  // 36: csm.agent.v1.SyncRequest
+	(*Hello)(nil),                        // 37: csm.agent.v1.Hello
+	(*Report)(nil),                       // 38: csm.agent.v1.Report
+	(*SyncResponse)(nil),                 // 39: csm.agent.v1.SyncResponse
+	(*Target)(nil),                       // 40: csm.agent.v1.Target
+	(*Frozen)(nil),                       // 41: csm.agent.v1.Frozen
+	(*StoreTarget)(nil),                  // 42: csm.agent.v1.StoreTarget
+	(*Names)(nil),                        // 43: csm.agent.v1.Names
+	(*Control)(nil),                      // 44: csm.agent.v1.Control
+	(*ClaimMoveRequest)(nil),             // 45: csm.agent.v1.ClaimMoveRequest
+	(*ClaimMoveResponse)(nil),            // 46: csm.agent.v1.ClaimMoveResponse
+	(*IssueCertificateRequest)(nil),      // 47: csm.agent.v1.IssueCertificateRequest
+	(*IssueCertificateResponse)(nil),     // 48: csm.agent.v1.IssueCertificateResponse
+	(*RequestProofsRequest)(nil),         // 49: csm.agent.v1.RequestProofsRequest
+	(*RequestProofsResponse)(nil),        // 50: csm.agent.v1.RequestProofsResponse
+	(*ProofTask)(nil),                    // 51: csm.agent.v1.ProofTask
+	(*IssueProbeRequest)(nil),            // 52: csm.agent.v1.IssueProbeRequest
+	(*IssueProbeResponse)(nil),           // 53: csm.agent.v1.IssueProbeResponse
+	(*Proof)(nil),                        // 54: csm.agent.v1.Proof
+	(*ReportProofRequest)(nil),           // 55: csm.agent.v1.ReportProofRequest
+	(*ReportProofResponse)(nil),          // 56: csm.agent.v1.ReportProofResponse
+	(*ProofResult)(nil),                  // 57: csm.agent.v1.ProofResult
+	(*ReportMoveRequest)(nil),            // 58: csm.agent.v1.ReportMoveRequest
+	(*MoveStep)(nil),                     // 59: csm.agent.v1.MoveStep
+	(*ReportMoveResponse)(nil),           // 60: csm.agent.v1.ReportMoveResponse
+	(*ReportInventoryRequest)(nil),       // 61: csm.agent.v1.ReportInventoryRequest
+	(*FoundCertificate)(nil),             // 62: csm.agent.v1.FoundCertificate
+	(*ReportInventoryResponse)(nil),      // 63: csm.agent.v1.ReportInventoryResponse
+	(*timestamppb.Timestamp)(nil),        // 64: google.protobuf.Timestamp
+	(*ControllerChoice)(nil),             // 65: csm.agent.v1.ControllerChoice
+	(*MigrationFacts)(nil),               // 66: csm.agent.v1.MigrationFacts
+	(*Observation)(nil),                  // 67: csm.agent.v1.Observation
+	(*durationpb.Duration)(nil),          // 68: google.protobuf.Duration
+	(*Controllers)(nil),                  // 69: csm.agent.v1.Controllers
+	(*MigrationTarget)(nil),              // 70: csm.agent.v1.MigrationTarget
+	(*UsageTarget)(nil),                  // 71: csm.agent.v1.UsageTarget
+	(*ProtectionTarget)(nil),             // 72: csm.agent.v1.ProtectionTarget
+	(*Signing)(nil),                      // 73: csm.agent.v1.Signing
+	(*PlaceOrderRequest)(nil),            // 74: csm.agent.v1.PlaceOrderRequest
+	(*ReportSecurityEventsRequest)(nil),  // 75: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 76: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 77: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 78: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 79: csm.agent.v1.GetRingLoginRequest
+	(*PlaceOrderResponse)(nil),           // 80: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 81: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 82: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 83: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 84: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 85: csm.agent.v1.GetRingLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
-	63,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
-	64,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
-	27,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
+	64,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
+	65,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
+	28,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
 	17,  // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
 	17,  // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
 	18,  // 6: csm.agent.v1.InstanceFacts.jmx:type_name -> csm.agent.v1.JMXFacts
@@ -6059,119 +6149,120 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	12,  // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
 	21,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
 	11,  // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
-	65,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
-	66,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
-	67,  // 14: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
-	63,  // 15: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
-	63,  // 16: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
-	63,  // 17: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
+	66,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
+	67,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
+	68,  // 14: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
+	64,  // 15: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
+	64,  // 16: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
+	64,  // 17: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
 	5,   // 18: csm.agent.v1.LinkOrders.method:type_name -> csm.agent.v1.LinkMethod
 	14,  // 19: csm.agent.v1.LinkOrders.groups:type_name -> csm.agent.v1.PeerGroup
 	16,  // 20: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
 	6,   // 21: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
-	26,  // 22: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
-	63,  // 23: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
+	27,  // 22: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
+	64,  // 23: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
 	20,  // 24: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
-	63,  // 25: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
-	23,  // 26: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
-	25,  // 27: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
-	22,  // 28: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
-	24,  // 29: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
-	3,   // 30: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
-	1,   // 31: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	63,  // 32: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
-	2,   // 33: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
-	28,  // 34: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
-	42,  // 35: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	63,  // 36: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	9,   // 37: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 38: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
-	31,  // 39: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
-	42,  // 40: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
-	36,  // 41: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
-	37,  // 42: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
-	9,   // 43: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 44: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
-	29,  // 45: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
-	9,   // 46: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 47: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
-	29,  // 48: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
-	39,  // 49: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
-	50,  // 50: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	56,  // 51: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
-	43,  // 52: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	68,  // 53: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	41,  // 54: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	40,  // 55: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	63,  // 56: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	13,  // 57: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
-	69,  // 58: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	70,  // 59: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	71,  // 60: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
-	63,  // 61: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	63,  // 62: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	42,  // 63: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	63,  // 64: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	7,   // 65: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	72,  // 66: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
-	63,  // 67: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	7,   // 68: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	63,  // 69: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	63,  // 70: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	28,  // 71: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	28,  // 72: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	63,  // 73: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	28,  // 74: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,   // 75: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	67,  // 76: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	63,  // 77: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	53,  // 78: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	53,  // 79: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	8,   // 80: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	29,  // 81: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	53,  // 82: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	67,  // 83: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	58,  // 84: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	63,  // 85: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	63,  // 86: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	61,  // 87: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	30,  // 88: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	33,  // 89: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	35,  // 90: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	44,  // 91: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	46,  // 92: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	73,  // 93: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
-	48,  // 94: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	51,  // 95: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	54,  // 96: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	57,  // 97: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	74,  // 98: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	75,  // 99: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	60,  // 100: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	76,  // 101: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	77,  // 102: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	78,  // 103: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	32,  // 104: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	34,  // 105: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	38,  // 106: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	45,  // 107: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	47,  // 108: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	79,  // 109: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
-	49,  // 110: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	52,  // 111: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	55,  // 112: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	59,  // 113: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	80,  // 114: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	81,  // 115: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	62,  // 116: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	82,  // 117: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	83,  // 118: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	84,  // 119: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	104, // [104:120] is the sub-list for method output_type
-	88,  // [88:104] is the sub-list for method input_type
-	88,  // [88:88] is the sub-list for extension type_name
-	88,  // [88:88] is the sub-list for extension extendee
-	0,   // [0:88] is the sub-list for field type_name
+	64,  // 25: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
+	24,  // 26: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
+	26,  // 27: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
+	23,  // 28: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
+	22,  // 29: csm.agent.v1.HealthFacts.hints:type_name -> csm.agent.v1.Hints
+	25,  // 30: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
+	3,   // 31: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
+	1,   // 32: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
+	64,  // 33: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	2,   // 34: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
+	29,  // 35: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
+	43,  // 36: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
+	64,  // 37: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	9,   // 38: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 39: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
+	32,  // 40: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
+	43,  // 41: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
+	37,  // 42: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
+	38,  // 43: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
+	9,   // 44: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 45: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
+	30,  // 46: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
+	9,   // 47: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 48: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
+	30,  // 49: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
+	40,  // 50: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
+	51,  // 51: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
+	57,  // 52: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	44,  // 53: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
+	69,  // 54: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	42,  // 55: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	41,  // 56: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	64,  // 57: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	13,  // 58: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
+	70,  // 59: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	71,  // 60: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
+	72,  // 61: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	64,  // 62: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	64,  // 63: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	43,  // 64: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	64,  // 65: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	7,   // 66: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	73,  // 67: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
+	64,  // 68: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	7,   // 69: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	64,  // 70: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	64,  // 71: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	29,  // 72: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	29,  // 73: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	64,  // 74: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	29,  // 75: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 76: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	68,  // 77: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	64,  // 78: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	54,  // 79: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	54,  // 80: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 81: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	30,  // 82: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	54,  // 83: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	68,  // 84: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	59,  // 85: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	64,  // 86: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	64,  // 87: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	62,  // 88: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	31,  // 89: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	34,  // 90: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	36,  // 91: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	45,  // 92: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	47,  // 93: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	74,  // 94: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
+	49,  // 95: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	52,  // 96: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	55,  // 97: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	58,  // 98: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	75,  // 99: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	76,  // 100: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	61,  // 101: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	77,  // 102: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	78,  // 103: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	79,  // 104: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	33,  // 105: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	35,  // 106: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	39,  // 107: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	46,  // 108: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	48,  // 109: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	80,  // 110: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	50,  // 111: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	53,  // 112: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	56,  // 113: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	60,  // 114: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	81,  // 115: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	82,  // 116: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	63,  // 117: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	83,  // 118: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	84,  // 119: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	85,  // 120: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	105, // [105:121] is the sub-list for method output_type
+	89,  // [89:105] is the sub-list for method input_type
+	89,  // [89:89] is the sub-list for extension type_name
+	89,  // [89:89] is the sub-list for extension extendee
+	0,   // [0:89] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -6185,14 +6276,15 @@ func file_agent_v1_agent_proto_init() {
 	file_agent_v1_migration_proto_init()
 	file_agent_v1_observation_proto_init()
 	file_agent_v1_order_proto_init()
-	file_agent_v1_agent_proto_msgTypes[21].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[14].OneofWrappers = []any{}
+	file_agent_v1_agent_proto_msgTypes[22].OneofWrappers = []any{
 		(*JoinRequest_Possession)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[26].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[27].OneofWrappers = []any{
 		(*SyncRequest_Hello)(nil),
 		(*SyncRequest_Report)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[29].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[30].OneofWrappers = []any{
 		(*SyncResponse_Target)(nil),
 		(*SyncResponse_ProofTask)(nil),
 		(*SyncResponse_ProofResult)(nil),
@@ -6205,7 +6297,7 @@ func file_agent_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_agent_proto_rawDesc), len(file_agent_v1_agent_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   54,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -448,7 +448,9 @@ type MigrationFacts struct {
 	// Absent from older agents.
 	Proofs *ProtectionProofs `protobuf:"bytes,211,opt,name=proofs,proto3" json:"proofs,omitempty"`
 	// Absent from older agents.
-	Doors         *DoorFacts `protobuf:"bytes,220,opt,name=doors,proto3" json:"doors,omitempty"`
+	Doors *DoorFacts `protobuf:"bytes,220,opt,name=doors,proto3" json:"doors,omitempty"`
+	// The node is in its own list of seeds.
+	IsSeed        bool `protobuf:"varint,221,opt,name=is_seed,json=isSeed,proto3" json:"is_seed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -579,6 +581,13 @@ func (x *MigrationFacts) GetDoors() *DoorFacts {
 		return x.Doors
 	}
 	return nil
+}
+
+func (x *MigrationFacts) GetIsSeed() bool {
+	if x != nil {
+		return x.IsSeed
+	}
+	return false
 }
 
 // DoorFacts describe the protections that not every node can have.
@@ -1683,7 +1692,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\thandshake\x18\x05 \x01(\bR\thandshake\x12\x12\n" +
 	"\x04look\x18\x06 \x01(\x04R\x04look\x12\x14\n" +
 	"\x05watch\x18\a \x01(\bR\x05watch\x12%\n" +
-	"\battempts\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\bR\battempts\"\xdb\x04\n" +
+	"\battempts\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\bR\battempts\"\xf5\x04\n" +
 	"\x0eMigrationFacts\x12-\n" +
 	"\x04file\x18\x01 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\x04file\x123\n" +
 	"\arunning\x18\x02 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\arunning\x12\x1f\n" +
@@ -1700,7 +1709,8 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x11client_truststore\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x10clientTruststore\x12/\n" +
 	"\x05guard\x18\xd2\x01 \x01(\v2\x18.csm.agent.v1.GuardFactsR\x05guard\x127\n" +
 	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\x12.\n" +
-	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xec\x05\n" +
+	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\x12\x18\n" +
+	"\ais_seed\x18\xdd\x01 \x01(\bR\x06isSeed\"\xec\x05\n" +
 	"\tDoorFacts\x120\n" +
 	"\x05doors\x18\x01 \x03(\v2\x12.csm.agent.v1.DoorB\x06\xea\xe0\x18\x02\x10\bR\x05doors\x12#\n" +
 	"\bkeystore\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\bkeystore\x12'\n" +

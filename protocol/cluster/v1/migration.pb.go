@@ -32,8 +32,9 @@ type MigrationSpec struct {
 	Goal string `protobuf:"bytes,2,opt,name=goal,proto3" json:"goal,omitempty"`
 	// Turn on require_endpoint_verification between nodes.
 	VerifyEndpoints bool `protobuf:"varint,3,opt,name=verify_endpoints,json=verifyEndpoints,proto3" json:"verify_endpoints,omitempty"`
-	// Restart all nodes of a rack at once.
-	ByRack bool `protobuf:"varint,4,opt,name=by_rack,json=byRack,proto3" json:"by_rack,omitempty"`
+	// Restart several nodes of a rack at once. whole_racks lifts the limit on their number.
+	ByRack     bool `protobuf:"varint,4,opt,name=by_rack,json=byRack,proto3" json:"by_rack,omitempty"`
+	WholeRacks bool `protobuf:"varint,7,opt,name=whole_racks,json=wholeRacks,proto3" json:"whole_racks,omitempty"`
 	// How long no client may have been seen that a pass would cut off.
 	QuietMs int64 `protobuf:"varint,5,opt,name=quiet_ms,json=quietMs,proto3" json:"quiet_ms,omitempty"`
 	// When nodes may restart, "Mon-Fri 01:00-05:00" in UTC; none: always.
@@ -103,6 +104,13 @@ func (x *MigrationSpec) GetVerifyEndpoints() bool {
 func (x *MigrationSpec) GetByRack() bool {
 	if x != nil {
 		return x.ByRack
+	}
+	return false
+}
+
+func (x *MigrationSpec) GetWholeRacks() bool {
+	if x != nil {
+		return x.WholeRacks
 	}
 	return false
 }
@@ -453,6 +461,121 @@ func (x *RecordMigrationRoles) GetFinished() bool {
 	return false
 }
 
+// RecordFailedLogins tells a migration which clients a node has refused for their password.
+type RecordFailedLogins struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Migration     string                 `protobuf:"bytes,1,opt,name=migration,proto3" json:"migration,omitempty"`
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Logins        []*FailedLogin         `protobuf:"bytes,3,rep,name=logins,proto3" json:"logins,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordFailedLogins) Reset() {
+	*x = RecordFailedLogins{}
+	mi := &file_cluster_v1_migration_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordFailedLogins) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordFailedLogins) ProtoMessage() {}
+
+func (x *RecordFailedLogins) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_migration_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordFailedLogins.ProtoReflect.Descriptor instead.
+func (*RecordFailedLogins) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_migration_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *RecordFailedLogins) GetMigration() string {
+	if x != nil {
+		return x.Migration
+	}
+	return ""
+}
+
+func (x *RecordFailedLogins) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *RecordFailedLogins) GetLogins() []*FailedLogin {
+	if x != nil {
+		return x.Logins
+	}
+	return nil
+}
+
+// FailedLogin is one such client.
+type FailedLogin struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Address string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	// Empty unless the node knows a role of that name.
+	Role          string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FailedLogin) Reset() {
+	*x = FailedLogin{}
+	mi := &file_cluster_v1_migration_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FailedLogin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FailedLogin) ProtoMessage() {}
+
+func (x *FailedLogin) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_migration_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FailedLogin.ProtoReflect.Descriptor instead.
+func (*FailedLogin) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_migration_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *FailedLogin) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *FailedLogin) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
 // TakeOverMigration lets the actor send the passwords of a migration that another person began.
 type TakeOverMigration struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -463,7 +586,7 @@ type TakeOverMigration struct {
 
 func (x *TakeOverMigration) Reset() {
 	*x = TakeOverMigration{}
-	mi := &file_cluster_v1_migration_proto_msgTypes[6]
+	mi := &file_cluster_v1_migration_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -475,7 +598,7 @@ func (x *TakeOverMigration) String() string {
 func (*TakeOverMigration) ProtoMessage() {}
 
 func (x *TakeOverMigration) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_migration_proto_msgTypes[6]
+	mi := &file_cluster_v1_migration_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -488,7 +611,7 @@ func (x *TakeOverMigration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverMigration.ProtoReflect.Descriptor instead.
 func (*TakeOverMigration) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_migration_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_migration_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TakeOverMigration) GetMigration() string {
@@ -508,7 +631,7 @@ type InheritProtections struct {
 
 func (x *InheritProtections) Reset() {
 	*x = InheritProtections{}
-	mi := &file_cluster_v1_migration_proto_msgTypes[7]
+	mi := &file_cluster_v1_migration_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -520,7 +643,7 @@ func (x *InheritProtections) String() string {
 func (*InheritProtections) ProtoMessage() {}
 
 func (x *InheritProtections) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_migration_proto_msgTypes[7]
+	mi := &file_cluster_v1_migration_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -533,7 +656,7 @@ func (x *InheritProtections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InheritProtections.ProtoReflect.Descriptor instead.
 func (*InheritProtections) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_migration_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_migration_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *InheritProtections) GetCluster() string {
@@ -547,12 +670,14 @@ var File_cluster_v1_migration_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_migration_proto_rawDesc = "" +
 	"\n" +
-	"\x1acluster/v1/migration.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\xcd\x02\n" +
+	"\x1acluster/v1/migration.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\xee\x02\n" +
 	"\rMigrationSpec\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\acluster\x12\x1a\n" +
 	"\x04goal\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x04goal\x12)\n" +
 	"\x10verify_endpoints\x18\x03 \x01(\bR\x0fverifyEndpoints\x12\x17\n" +
-	"\aby_rack\x18\x04 \x01(\bR\x06byRack\x12\x19\n" +
+	"\aby_rack\x18\x04 \x01(\bR\x06byRack\x12\x1f\n" +
+	"\vwhole_racks\x18\a \x01(\bR\n" +
+	"wholeRacks\x12\x19\n" +
 	"\bquiet_ms\x18\x05 \x01(\x03R\aquietMs\x12\"\n" +
 	"\awindows\x18\x06 \x03(\tB\b\xea\xe0\x18\x04\b@\x10 R\awindows\x12\x1d\n" +
 	"\x04skip\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\x10R\x04skip\x12\x1d\n" +
@@ -580,7 +705,14 @@ const file_cluster_v1_migration_proto_rawDesc = "" +
 	"\xea\xe0\x18\x06\b\x80\x01\x10\x80\x02R\acreated\x12$\n" +
 	"\acovered\x18\x03 \x03(\tB\n" +
 	"\xea\xe0\x18\x06\b\x80\x01\x10\xe8\aR\acovered\x12\x1a\n" +
-	"\bfinished\x18\x04 \x01(\bR\bfinished\":\n" +
+	"\bfinished\x18\x04 \x01(\bR\bfinished\"\x95\x01\n" +
+	"\x12RecordFailedLogins\x12%\n" +
+	"\tmigration\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tmigration\x12\x1b\n" +
+	"\x04node\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12;\n" +
+	"\x06logins\x18\x03 \x03(\v2\x1b.csm.cluster.v1.FailedLoginB\x06\xea\xe0\x18\x02\x10\x19R\x06logins\"L\n" +
+	"\vFailedLogin\x12 \n" +
+	"\aaddress\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\aaddress\x12\x1b\n" +
+	"\x04role\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x04role\":\n" +
 	"\x11TakeOverMigration\x12%\n" +
 	"\tmigration\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tmigration\"7\n" +
 	"\x12InheritProtections\x12!\n" +
@@ -598,7 +730,7 @@ func file_cluster_v1_migration_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_migration_proto_rawDescData
 }
 
-var file_cluster_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_cluster_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_cluster_v1_migration_proto_goTypes = []any{
 	(*MigrationSpec)(nil),        // 0: csm.cluster.v1.MigrationSpec
 	(*StartMigration)(nil),       // 1: csm.cluster.v1.StartMigration
@@ -606,16 +738,19 @@ var file_cluster_v1_migration_proto_goTypes = []any{
 	(*AdvanceMigration)(nil),     // 3: csm.cluster.v1.AdvanceMigration
 	(*SetMigration)(nil),         // 4: csm.cluster.v1.SetMigration
 	(*RecordMigrationRoles)(nil), // 5: csm.cluster.v1.RecordMigrationRoles
-	(*TakeOverMigration)(nil),    // 6: csm.cluster.v1.TakeOverMigration
-	(*InheritProtections)(nil),   // 7: csm.cluster.v1.InheritProtections
+	(*RecordFailedLogins)(nil),   // 6: csm.cluster.v1.RecordFailedLogins
+	(*FailedLogin)(nil),          // 7: csm.cluster.v1.FailedLogin
+	(*TakeOverMigration)(nil),    // 8: csm.cluster.v1.TakeOverMigration
+	(*InheritProtections)(nil),   // 9: csm.cluster.v1.InheritProtections
 }
 var file_cluster_v1_migration_proto_depIdxs = []int32{
 	0, // 0: csm.cluster.v1.StartMigration.spec:type_name -> csm.cluster.v1.MigrationSpec
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	7, // 1: csm.cluster.v1.RecordFailedLogins.logins:type_name -> csm.cluster.v1.FailedLogin
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_migration_proto_init() }
@@ -630,7 +765,7 @@ func file_cluster_v1_migration_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_migration_proto_rawDesc), len(file_cluster_v1_migration_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

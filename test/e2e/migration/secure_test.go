@@ -105,7 +105,7 @@ func TestTwoDatacentersADownNodeAndARestore(t *testing.T) {
 	s.secureUntil(inPass(1), flags...)
 	s.waitsFor("passwords-needed")
 	s.Ring.Nodes[1].Kill()
-	s.secureFails("that are down") // the repair of system_auth and a change of roles both end with these words
+	s.waitsFor("not-running")
 	s.must(s.Restart(s.ctx, s.Ring.Nodes[1]))
 
 	backup := s.backup() // it knows neither the roles nor CSM's own password

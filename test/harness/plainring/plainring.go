@@ -39,9 +39,9 @@ type Options struct {
 	Release            ring.Release
 	Nodes, Controllers int
 	Passwords          bool
-	// Seeds and Datacenters are as in ring.Options.
-	Seeds       int
-	Datacenters []string
+	// Seeds, Racks and Datacenters are as in ring.Options.
+	Seeds, Racks int
+	Datacenters  []string
 	// Edit changes each cassandra.yaml before the first start. It may be nil.
 	Edit *strings.Replacer
 	// Env gives each node a cassandra-env.sh.
@@ -161,7 +161,7 @@ func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
 		return err
 	}
 	o := ring.Options{Dir: filepath.Join(s.Dir, "ring"), Cluster: "shop", Plaintext: s.Equip == nil, Passwords: s.Passwords,
-		Datacenters: s.Datacenters, Seeds: s.Seeds}
+		Datacenters: s.Datacenters, Seeds: s.Seeds, Racks: s.Racks}
 	for n := range s.Nodes {
 		o.Addresses = append(o.Addresses, hosts.Host(n+1))
 	}

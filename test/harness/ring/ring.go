@@ -47,6 +47,8 @@ type Options struct {
 	// Datacenters are those of the nodes, in their order; empty means that all are in dc1. Within each of them the first node
 	// is in rack r1, the second in r2, and so on.
 	Datacenters []string
+	// Racks, if it is set, is how many racks a data centre has before its next node is in r1 again.
+	Racks int
 	// Formats are the store formats of the nodes, again from the first one when there are more nodes; empty means the package's.
 	Formats []string
 	// Seeds is how many of the first nodes are seeds; 0 means one. An only seed waits five seconds at each restart.
@@ -119,6 +121,9 @@ func (r *Ring) node(address netip.Addr, datacenter, token string) (*Node, error)
 		if n.Datacenter == datacenter {
 			rack++
 		}
+	}
+	if r.Racks > 0 {
+		rack = (rack-1)%r.Racks + 1
 	}
 	format := r.Formats[i%len(r.Formats)]
 	name := "n" + strconv.Itoa(i+1)

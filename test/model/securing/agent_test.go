@@ -38,6 +38,8 @@ type agent struct {
 	stream  string
 	target  *agentv1.Target
 	signals *state.Watch
+	// repairKnownSince is the turn in which the agent first reported a repair, or 0.
+	repairKnownSince int
 	// permitted is the turn in which the agent got its permission to restart, or 0.
 	permitted int
 
@@ -173,6 +175,18 @@ func (w *world) runAgent(h *host) {
 	}
 }
 
+// isAtRest reports whether a round of the main loop would do nothing.
+func (w *world) isAtRest(h *host) bool {
+	a := h.agent
+	hasNews := a.stream == "" || a.target == nil || a.file == nil || len(a.signals.C()) > 0
+
+	stores := a.target.GetStores()
+	isMoving := a.store.claim != "" || len(stores) > 0 && stores[0].Generation > a.store.generation
+	isStepping := a.runner.Poll() > 0 && a.runner.Step.Phase != agentv1.StepPhase_STEP_PHASE_READY && h.startIn == 0
+
+	return !hasNews && !isMoving && !isStepping && !w.isCheckDue(h)
+}
+
 func (w *world) observe(h *host) {
 	a := h.agent
 	if a.file != nil {
@@ -199,8 +213,11 @@ func (w *world) receiveTarget(h *host) {
 		}
 	}
 
-	target, _, err := w.csm.Fleet.Target(w.ctx, a.Node)
-	w.must(err)
+	var target *agentv1.Target
+	w.onController(func() (err error) {
+		target, _, err = w.csm.Fleet.Target(w.ctx, a.Node)
+		return err
+	})
 
 	until := target.GetMigration().GetRestartUntil()
 	if until != nil && until.AsTime() != a.target.GetMigration().GetRestartUntil().AsTime() {
@@ -215,7 +232,7 @@ func (w *world) receiveTarget(h *host) {
 func (w *world) tendConfig(h *host) (changed bool) {
 	a := h.agent
 	v := restart.View{Now: w.now(), Target: a.target.GetMigration(), Informed: a.target != nil, Required: a.guard.Required,
-		Up: h.running != nil, Alone: len(w.members()) == 1, Isolated: func() string { return w.whyIsolated(h) },
+		Up: h.running != nil, Alone: !w.isLarge && len(w.members()) == 1, Isolated: func() string { return w.whyIsolated(h) },
 		Checked: a.checked, Check: func() { a.checked = w.selfCheck(h) }}
 	if a.target.GetFrozen().GetActive() {
 		v.Held = errors.New("frozen")

@@ -4,6 +4,7 @@ package securing
 
 import (
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,7 +22,7 @@ const startTurns = 2
 type host struct {
 	name, datacenter, rack string
 	// number gives the host its address and its host ID.
-	number byte
+	number int
 	dir    string
 	agent  *agent
 
@@ -46,16 +47,22 @@ type host struct {
 	brokenWith *tlschange.Settings
 	// isLost is true once the machine is gone for good, and hasLeft once its ring has forgotten it.
 	isLost, hasLeft bool
-	isRepairing     bool
+	// isKeptDown means that the operator cannot start Cassandra yet.
+	isKeptDown bool
 }
 
 // A restartOrder is what was true when CSM asked for a restart.
 type restartOrder struct {
 	turn   int
+	time   time.Time
 	before tlschange.Settings
 }
 
-func (h *host) address() string { return fmt.Sprint("10.0.1.", h.number) }
+func (h *host) addressBytes() []byte { return []byte{10, 0, byte(1 + h.number>>8), byte(h.number)} }
+
+func (h *host) address() string { return netip.AddrFrom4([4]byte(h.addressBytes())).String() }
+
+func (h *host) hostID() []byte { return append(make([]byte, 14), byte(h.number>>8), byte(h.number)) }
 
 func (h *host) config() string { return filepath.Join(h.dir, "cassandra.yaml") }
 
@@ -115,8 +122,12 @@ func (w *world) parseYAML(h *host) *cassandra.Instance {
 }
 
 func (w *world) stop(h *host) {
-	h.running, h.process, h.isRepairing = nil, cassandra.Process{}, false
-	h.downSince = w.turns
+	h.running, h.process, h.downSince = nil, cassandra.Process{}, w.turns
+	w.views = nil
+	w.endRepairs(func(r repair) bool { return slices.Contains(r.members, h) })
+	if !slices.Contains(w.hinted, h) {
+		w.hinted = slices.Insert(w.hinted, 0, h)
+	}
 	if h.agent != nil {
 		h.agent.file = nil
 	}
@@ -127,7 +138,7 @@ func (w *world) start(h *host) {
 	settings := w.parseYAML(h).Settings()
 	reaches := func(peer *host) bool { return canLink(&host{running: settings}, peer) }
 	cannotJoin := h.agent != nil && h.starts == 0 && len(w.members()) > 0 && !slices.ContainsFunc(w.hosts, reaches)
-	if cannotJoin || usesTLS(*settings) && !h.agent.hasStore() {
+	if cannotJoin || h.isKeptDown || usesTLS(*settings) && !h.agent.hasStore() {
 		return
 	}
 
@@ -137,6 +148,7 @@ func (w *world) start(h *host) {
 	h.isBroken = h.brokenWith != nil && *settings == *h.brokenWith
 
 	h.starts++
+	w.views = nil
 	h.running, h.startedWith = settings, w.readYAML(h)
 	h.process = cassandra.Process{ID: fmt.Sprint(h.starts), Started: w.now().Add(-50 * time.Millisecond)}
 	if h.agent != nil {
@@ -145,6 +157,9 @@ func (w *world) start(h *host) {
 
 	w.logf("%s starts with %s", h.name, describe(*settings))
 	w.judgeStart(h)
+	if h.restart != nil && w.isLarge {
+		w.spans = append(w.spans, span{h.restart.time, w.now()})
+	}
 	h.restart = nil
 }
 
@@ -152,11 +167,14 @@ func (w *world) start(h *host) {
 func (w *world) beginRestart(h *host) {
 	if h.running != nil {
 		w.judgeRestart(h)
-		h.restart = &restartOrder{turn: h.agent.permitted, before: *h.running}
+		h.restart = &restartOrder{turn: h.agent.permitted, time: w.now(), before: *h.running}
+		w.lastRestarted, w.lastRestartTurn = h, w.turns
 	}
 
 	w.stop(h)
-	h.startIn = startTurns
+	if h.startIn = startTurns; w.isLarge {
+		h.startIn = int(w.vary(largeRestart) / turnTakes)
+	}
 }
 
 // runCassandra lets a restart take its course.

@@ -51,6 +51,9 @@ var mishaps = []mishap{
 	{"old-file", (*world).putOldFileBack, repeats},
 	{"second-command", (*world).runSecondCommand, repeats},
 	{"endless-repair", (*world).repairEverywhere, once},
+	{"stuck-hints", func(w *world) { w.keepsHints = true }, once},
+	{"long-outage", func(w *world) { w.stopForLong(false) }, once},
+	{"host-off", func(w *world) { w.stopForLong(true) }, once},
 }
 
 // finalize ends an upgrade during which the run has begun.
@@ -60,13 +63,6 @@ func (w *world) strike(m mishap) {
 	w.logf("MISHAP: %s", m.name)
 	m.strike(w)
 	w.idle, w.halts = 0, 0
-}
-
-// repairEverywhere starts repairs that only a restart ends.
-func (w *world) repairEverywhere() {
-	for _, h := range w.runningHosts() {
-		h.isRepairing = true
-	}
 }
 
 func (w *world) failHook() { w.busiest().hookFails = true }
@@ -256,7 +252,7 @@ func (w *world) replaceNode() {
 		w.must(err)
 
 		w.after(time.Minute, func() {
-			old.hasLeft = true
+			old.hasLeft, w.views = true, nil
 			w.addHost(old.name, old, append(w.runningHosts(), old)[0], token)
 		})
 	})

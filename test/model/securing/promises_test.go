@@ -19,14 +19,7 @@ import (
 
 // judgeRing checks what must be true in each turn.
 func (w *world) judgeRing() {
-	running := w.runningHosts()
-	for i, a := range running {
-		for _, b := range running[:i] {
-			if !canLink(a, b) {
-				w.failf("%s and %s run, and cannot link", a.name, b.name)
-			}
-		}
-	}
+	w.judgeLinks()
 
 	admin := w.roles[w.logins.Superuser.Role]
 	holdsAdmin := admin.canLogIn && admin.password == w.logins.Superuser.Password
@@ -39,6 +32,22 @@ func (w *world) judgeRing() {
 			if !strings.Contains(w.readYAML(h), line) && !w.isInNamedCopy(h, line) {
 				w.failf("cassandra.yaml of %s has lost the operator's line %q", h.name, line)
 			}
+		}
+	}
+}
+
+// judgeLinks compares each node with one of each kind.
+func (w *world) judgeLinks() {
+	var kinds []*host
+	for _, a := range w.runningHosts() {
+		for _, b := range kinds {
+			if !canLink(a, b) {
+				w.failf("%s and %s run, and cannot link", a.name, b.name)
+			}
+		}
+
+		if !slices.ContainsFunc(kinds, func(b *host) bool { return a.running.Internode == b.running.Internode }) {
+			kinds = append(kinds, a)
 		}
 	}
 }
@@ -84,14 +93,21 @@ func (w *world) judgeRestart(h *host) {
 		w.failf("%s restarts in a data centre of %d, and the plan has named no outage", h.name, len(peers))
 	}
 
-	for _, other := range peers {
-		sharesRack := w.operator.spec.ByRack && other.rack == h.rack
-		if other.running == nil && !isNews(other) && !sharesRack {
-			w.failf("%s restarts while %s is down", h.name, other.name)
+	for _, other := range w.members() {
+		if other.running == nil && !isNews(other) {
+			if why := w.whyQuorumLost(h, other); why != "" {
+				w.failf("%s restarts while %s is down, although %s", h.name, other.name, why)
+			}
 		}
-		if other.isBroken {
+
+		restartsBeside := w.operator.spec.ByRack && other.rack == h.rack && other.agent.permitted > 0
+		if other.isBroken && other.datacenter == h.datacenter && !restartsBeside {
 			w.failf("%s restarts while %s is broken", h.name, other.name)
 		}
+	}
+
+	if wait := w.whyTooEarly(h); wait != "" && w.schema == 0 {
+		w.failf("%s restarts without the wait for %s", h.name, wait)
 	}
 }
 

@@ -27,6 +27,8 @@ type health struct {
 	links   *agentv1.LinkCheck
 	jmx     []string
 	listed  []*client
+	// watched is when the agent last repeated the check for a migration, and relisted when it last listed the ring.
+	watched, relisted time.Time
 }
 
 func agentFacts(h *host) *agentv1.AgentFacts {
@@ -51,6 +53,7 @@ func (w *world) report(h *host) {
 	inst := instanceFacts(h)
 	inst.Ring, inst.Health, inst.Clients = a.health.ring, a.health.facts, a.health.clients
 	inst.Migration = a.runner.Facts()
+	inst.Migration.IsSeed = slices.Contains(w.seeds, h.name)
 	inst.Migration.Guard, inst.Migration.Doors, inst.Migration.Links = a.guard.Facts(), w.doorFacts(h), a.health.links
 
 	r := fleet.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: agentFacts(h), Instance: inst}
@@ -67,9 +70,15 @@ func (w *world) report(h *host) {
 		a.stream = fmt.Sprint(h.number, "-", w.turns)
 		w.must(w.csm.Fleet.Connected(w.ctx, command, "csm1", a.stream))
 	case !bytes.Equal(encoded, a.sent):
-		w.must(w.csm.Fleet.Reported(w.ctx, command))
+		w.onController(func() error { return w.csm.Fleet.Reported(w.ctx, command) })
 	}
 	a.sent = encoded
+
+	if len(a.health.facts.GetWorks()) == 0 {
+		a.repairKnownSince = 0
+	} else if a.repairKnownSince == 0 {
+		a.repairKnownSince = w.turns
+	}
 
 	for _, c := range a.health.listed {
 		if c.knownSince == 0 {
@@ -87,7 +96,16 @@ func (w *world) updateHealth(h *host) {
 		return
 	}
 
-	if last.clients == nil || w.now().Sub(last.clients.Time.AsTime()) < time.Minute {
+	if w.isWatchDue(h) && w.hasHealthChanged(h) {
+		fresh := w.checkHealth(h)
+		fresh.facts.Hints, fresh.ring, fresh.relisted = w.hintsLeft(h), last.ring, last.relisted
+		*last = fresh
+	}
+	if w.isListingDue(h) {
+		last.ring, last.relisted = w.viewOf(h), w.now()
+	}
+
+	if last.clients == nil || w.isLarge || w.now().Sub(last.clients.Time.AsTime()) < time.Minute {
 		return
 	}
 	fresh := w.checkHealth(h)
@@ -99,6 +117,62 @@ func (w *world) updateHealth(h *host) {
 	if w.now().Sub(last.facts.Time.AsTime()) >= 10*time.Minute {
 		last.ring = fresh.ring
 	}
+}
+
+// agentsWatchEvery is how often an agent repeats its check for a migration, and lists a ring in which it saw a node down.
+const agentsWatchEvery = 30 * time.Second
+
+func (w *world) isWatchDue(h *host) bool {
+	return h.running != nil && h.agent.target.GetMigration().GetWatch() && w.now().Sub(h.agent.health.watched) >= agentsWatchEvery
+}
+
+// isListingDue pauses for longer than a real agent at first, and for less later on.
+func (w *world) isListingDue(h *host) bool {
+	last := h.agent.health
+	isDown := func(m *agentv1.RingMember) bool { return !m.Up }
+	return w.isLarge && h.running != nil && w.now().Sub(last.relisted) >= 10*agentsWatchEvery && slices.ContainsFunc(last.ring.GetMembers(), isDown)
+}
+
+// isCheckDue repeats the agent's check, and reports whether it has something to report.
+func (w *world) isCheckDue(h *host) bool {
+	if w.isWatchDue(h) && !w.hasHealthChanged(h) {
+		h.agent.health.watched = w.now()
+	}
+	if w.now().Sub(h.agent.health.relisted) >= 10*agentsWatchEvery && !w.isListingDue(h) {
+		h.agent.health.relisted = w.now()
+	}
+	return w.isWatchDue(h) || w.isListingDue(h)
+}
+
+func (w *world) hasHealthChanged(h *host) bool {
+	last := h.agent.health.facts
+	now := &agentv1.HealthFacts{Works: w.worksOf(h), Hints: w.hintsLeft(h)}
+	return !proto.Equal(now, &agentv1.HealthFacts{Works: last.GetWorks(), Hints: last.GetHints()})
+}
+
+// hintsLeft returns those of the last answer that are not delivered yet.
+func (w *world) hintsLeft(h *host) *agentv1.Hints {
+	return &agentv1.Hints{HostIds: slices.DeleteFunc(slices.Clone(h.agent.health.facts.GetHints().GetHostIds()), func(id []byte) bool {
+		return !slices.ContainsFunc(w.hinted, func(x *host) bool { return bytes.Equal(x.hostID(), id) })
+	})}
+}
+
+func (w *world) viewOf(h *host) *agentv1.RingView {
+	if view := w.views[h.running.Internode]; view != nil {
+		return view
+	}
+
+	view := &agentv1.RingView{Source: "nodetool"}
+	for _, m := range w.members() {
+		view.Members = append(view.Members, &agentv1.RingMember{HostId: m.hostID(), Address: m.addressBytes(), Up: canLink(h, m),
+			State: agentv1.RingState_RING_STATE_NORMAL})
+	}
+
+	if w.views == nil {
+		w.views = map[tlschange.Internode]*agentv1.RingView{}
+	}
+	w.views[h.running.Internode] = view
+	return view
 }
 
 func (w *world) doorFacts(h *host) *agentv1.DoorFacts {
@@ -124,22 +198,15 @@ func (w *world) clientsOf(h *host) []*client {
 
 func (w *world) checkHealth(h *host) health {
 	look, now := h.agent.target.GetLook(), timestamppb.New(w.now())
-	out := health{look: look, process: h.process.ID, listed: w.clientsOf(h), links: w.checkLinks(h),
-		facts:   &agentv1.HealthFacts{Time: now, Look: look, Placement: &agentv1.Placement{Replicas: 3}},
+	out := health{look: look, process: h.process.ID, listed: w.clientsOf(h), links: w.checkLinks(h), watched: w.now(), relisted: w.now(),
+		facts:   &agentv1.HealthFacts{Time: now, Look: look, Placement: w.placement()},
 		clients: &agentv1.ClientFacts{Time: now}}
 	if h.running == nil {
 		out.clients.Unseen = "Cassandra is not running"
 		return out
 	}
 
-	out.ring = &agentv1.RingView{Source: "nodetool"}
-	for _, m := range w.members() {
-		out.ring.Members = append(out.ring.Members, &agentv1.RingMember{HostId: append(make([]byte, 15), m.number),
-			Address: []byte{10, 0, 1, m.number}, Up: canLink(h, m), State: agentv1.RingState_RING_STATE_NORMAL})
-	}
-	if h.isRepairing {
-		out.facts.Works = []*agentv1.Work{{Kind: "repair"}}
-	}
+	out.ring, out.facts.Works, out.facts.Hints = w.viewOf(h), w.worksOf(h), w.hintsOf(h)
 
 	for _, c := range out.listed {
 		if c.usesJMX {
@@ -180,13 +247,15 @@ func (w *world) checkLinks(h *host) *agentv1.LinkCheck {
 		case peer.running.Internode.Mode == "all":
 			check.Encrypted++
 		default:
-			check.Plaintext++
-			check.PlaintextPeers = append(check.PlaintextPeers, peer.address())
+			if check.Plaintext++; len(check.PlaintextPeers) < 16 {
+				check.PlaintextPeers = append(check.PlaintextPeers, peer.address())
+			}
 		}
 
-		if asked.Handshake && check.HandshakeError == "" {
+		isRefused := !peer.running.Internode.AcceptsTLS()
+		if asked.Handshake && check.HandshakeError == "" && (check.HandshakePeer == "" || isRefused) {
 			check.HandshakePeer = peer.address()
-			if !peer.running.Internode.AcceptsTLS() {
+			if isRefused {
 				check.HandshakeError = "it accepts no TLS"
 			}
 		}

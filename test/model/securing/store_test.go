@@ -58,11 +58,17 @@ func (w *world) tendStore(h *host) {
 
 		// The agent repeats a refused claim in its next round.
 		s.claim, _, _ = w.csm.Fleet.Claim(w.ctx, a.UID, &agentv1.ClaimMoveRequest{Node: a.Node, Incarnation: a.Incarnation, Store: "node",
-			Generation: wanted, Kind: kind, RequestId: rand.Text(), KeystoreSha256: s.leaf, TruststoreSha256: s.leaf})
+			Generation: wanted, Kind: kind, RequestId: rand.Text(), PlanHash: a.target.Stores[0].PlanHash,
+			KeystoreSha256: s.leaf, TruststoreSha256: s.leaf})
 		s.claimed, s.moving, s.isRenewal = w.now(), wanted, kind == agentv1.MoveKind_MOVE_KIND_RENEW
 	}
 
-	mayProve := isServed && w.now().Sub(s.claimed) >= renewalTakes
+	takes := renewalTakes
+	if w.isLarge {
+		takes = largeReload
+	}
+
+	mayProve := isServed && w.now().Sub(s.claimed) >= takes
 	if s.claim != "" && (!s.isRenewal || mayProve) {
 		w.completeMove(h, s.isRenewal)
 	}

@@ -31,15 +31,18 @@ type run struct {
 	hasLogins bool
 	// byHand means that the operator edits the files and restarts the nodes.
 	byHand, inPods bool
+	seeds          []string
+	// isLarge gives restarts and renewals their usual times, and leaves agents alone while they have nothing to do.
+	isLarge bool
 	// schema is the last one in force, if the upgrade is not finalized.
 	schema int
 	// cost is how much longer than others the run takes. A mishap that needs a play for each step gets that many times fewer steps.
 	cost int
 }
 
-func (r run) size() (nodes byte) {
+func (r run) size() (nodes int) {
 	for _, size := range r.sizes {
-		nodes += byte(size)
+		nodes += size
 	}
 	return nodes
 }
@@ -49,6 +52,10 @@ const shortQuiet = 30 * time.Minute
 
 func goal(name string, windows ...string) migration.Spec {
 	return migration.Spec{Goal: name, Quiet: shortQuiet, Windows: windows}
+}
+
+func byRack(wholeRacks bool) migration.Spec {
+	return migration.Spec{Goal: migration.Secure, Quiet: shortQuiet, ByRack: true, WholeRacks: wholeRacks}
 }
 
 var runs = []run{
@@ -64,6 +71,8 @@ var runs = []run{
 	{name: "mutual-tls", sizes: []int{3}, spec: goal(migration.MutualTLS, "01:00-01:20")},
 	{name: "logins", sizes: []int{2}, spec: goal(migration.Logins), hasLogins: true},
 	{name: "restart-by-rack", sizes: []int{6}, spec: migration.Spec{Goal: migration.Restart, ByRack: true}},
+	{name: "by-rack", sizes: []int{9}, spec: byRack(false), seeds: []string{"n2", "n5"}, cost: 4},
+	{name: "whole-racks", sizes: []int{6, 6}, spec: byRack(true), seeds: []string{"n1", "n2", "n7"}, hasLogins: true, cost: 12},
 	{name: "unfinalized", sizes: []int{2}, spec: goal(migration.Secure), schema: schemaOfRelease1},
 }
 
@@ -94,6 +103,8 @@ var quickCases = map[string][]string{
 	"one":        {"join", "replace", "abort", "edit-and-failed-hook"},
 	"by-hand":    {"broken-start", "rollback"},
 	"mutual-tls": {"late-client", "remove"},
+
+	"restart-by-rack": {"long-outage", "stuck-hints"},
 }
 
 const quickStride = 14

@@ -5,6 +5,7 @@ package securing
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -16,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -35,7 +37,7 @@ const (
 // A world is a controller, a ring with its agents and clients, and an operator.
 type world struct {
 	run
-	t   *testing.T
+	t   testing.TB
 	ctx context.Context
 	dir string
 
@@ -49,11 +51,28 @@ type world struct {
 	backup []byte
 
 	hosts    []*host
-	numbered byte
+	numbered int
 	clients  []*client
 	roles    map[string]role
 	// isReplicated is true once system_auth has its replicas, and isConnected once CSM has a login.
 	isReplicated, isConnected, isFrozen bool
+	// views has what nodes with certain settings list as their ring, until a node stops or starts.
+	views map[tlschange.Internode]*agentv1.RingView
+
+	// repairsSince is when the first endless repair began.
+	repairs      []repair
+	repairsSince time.Time
+	// hinted are the hosts for which the others have hints, newest first. keepsHints stops their delivery.
+	hinted     []*host
+	keepsHints bool
+	// lastRestarted is the host that CSM has stopped last, in lastRestartTurn.
+	lastRestarted   *host
+	lastRestartTurn int
+
+	// Only a large ring has random and spans.
+	random         *rand.Rand
+	spans          []span
+	controllerTime time.Duration
 
 	operator
 	turns int
@@ -73,14 +92,14 @@ type event struct {
 }
 
 // startController returns a controller whose state has all of the schema, or only its numbers up to last.
-func startController(t *testing.T, last int) *resttest.World {
+func startController(t testing.TB, last int) *resttest.World {
 	csm := resttest.Start(statetest.Measured{TB: t}, resttest.Options{Unfinalized: last != 0})
 	csm.Log.UpgradeTo(t, last)
 	return csm
 }
 
 // newWorld gives a controller a new cluster. Each world begins at the same time of day.
-func newWorld(t *testing.T, csm *resttest.World, r run) *world {
+func newWorld(t testing.TB, csm *resttest.World, r run) *world {
 	w := &world{run: r, t: t, ctx: t.Context(), dir: t.TempDir(), csm: csm, hasLeader: true, roles: stockRoles(), seen: map[string]bool{}}
 	w.must(os.Chmod(w.dir, 0o700)) // or the agent does not trust the hooks
 	w.must(os.Chmod(filepath.Dir(w.dir), 0o700))
@@ -156,6 +175,7 @@ func (w *world) turn() {
 	pause := w.pause()
 	w.csm.Log.Clock.Advance(pause)
 	w.runEvents()
+	w.deliverHints()
 
 	for _, h := range w.hosts {
 		w.runCassandra(h)

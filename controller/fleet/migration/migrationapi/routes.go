@@ -50,6 +50,7 @@ type MigrationBody struct {
 	Quiet           string   `json:"quiet,omitempty" maxLength:"32" example:"168h" doc:"how long no client may have been seen that a pass would cut off; default 24h, or 0s in a trial"`
 	VerifyEndpoints bool     `json:"verifyEndpoints,omitempty" doc:"turn on require_endpoint_verification between nodes"`
 	ByRack          bool     `json:"byRack,omitempty" doc:"restart up to 16 nodes of a rack at once"`
+	WholeRacks      bool     `json:"wholeRacks,omitempty" doc:"like byRack, but up to all nodes of a rack"`
 	Windows         []string `json:"windows,omitempty" maxItems:"32" example:"Mon-Fri 01:00-05:00" doc:"nodes restart only then, UTC"`
 }
 
@@ -61,8 +62,8 @@ func (s api) spec(cluster string, b MigrationBody) (migration.Spec, error) {
 	if err != nil {
 		return migration.Spec{}, err
 	}
-	spec := migration.Spec{Cluster: cluster, Goal: cmp.Or(b.Goal, migration.MutualTLS), VerifyEndpoints: b.VerifyEndpoints, ByRack: b.ByRack,
-		Quiet: quiet.Truncate(time.Millisecond)}
+	spec := migration.Spec{Cluster: cluster, Goal: cmp.Or(b.Goal, migration.MutualTLS), VerifyEndpoints: b.VerifyEndpoints,
+		ByRack: b.ByRack || b.WholeRacks, WholeRacks: b.WholeRacks, Quiet: quiet.Truncate(time.Millisecond)}
 	spec.Windows = append(spec.Windows, b.Windows...) // an empty list must hash like a missing one
 	return spec, nil
 }

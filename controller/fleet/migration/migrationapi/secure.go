@@ -16,6 +16,9 @@ type SecureBody struct {
 	Add     []string `json:"add,omitempty" maxItems:"16" example:"jmx" doc:"stages that cost further restarts or cut off a user of JMX"`
 	Quiet   string   `json:"quiet,omitempty" maxLength:"32" example:"168h" doc:"default 24h; 0s in a trial, or for one node that has seen no client"`
 	Windows []string `json:"windows,omitempty" maxItems:"32" example:"Mon-Fri 01:00-05:00" doc:"nodes restart only then, UTC"`
+
+	ByRack     bool `json:"byRack,omitempty" doc:"restart up to 16 nodes of a rack at once"`
+	WholeRacks bool `json:"wholeRacks,omitempty" doc:"like byRack, but up to all nodes of a rack"`
 }
 
 // SecureStart is the request to secure a ring by a reviewed plan.
@@ -72,7 +75,8 @@ func (s api) secureSpec(ctx context.Context, cluster string, b SecureBody) (migr
 	if isUnused && b.Quiet == "" {
 		b.Quiet = "0s"
 	}
-	spec, err := s.spec(cluster, MigrationBody{Goal: migration.Secure, Quiet: b.Quiet, Windows: b.Windows})
+	spec, err := s.spec(cluster, MigrationBody{Goal: migration.Secure, Quiet: b.Quiet, Windows: b.Windows, ByRack: b.ByRack,
+		WholeRacks: b.WholeRacks})
 	spec.Skip = slices.Compact(slices.Sorted(slices.Values(b.Skip)))
 	spec.Add = slices.Compact(slices.Sorted(slices.Values(b.Add)))
 	return spec, err

@@ -26,27 +26,39 @@ func addFlags(c *cobra.Command, r *api.MigrationBody) {
 	fs.StringVar(&r.Quiet, "quiet-period", "24h", "how long no client may have been seen that a pass would cut off; 0s in a trial")
 	r.Quiet = "" // without the flag, the controller chooses
 	fs.BoolVar(&r.VerifyEndpoints, "verify-endpoints", false, "also turn on require_endpoint_verification between nodes")
-	fs.BoolVar(&r.ByRack, "by-rack", false, "restart up to 16 nodes of a rack at once")
+	addRackFlags(c, &r.ByRack, &r.WholeRacks)
 	fs.StringArrayVar(&r.Windows, "window", nil, "maintenance window in which nodes restart, UTC: 'Mon-Fri 01:00-05:00'")
+}
+
+func addRackFlags(c *cobra.Command, byRack, wholeRacks *bool) {
+	c.Flags().BoolVar(byRack, "by-rack", false, "restart up to 16 nodes of a rack at once")
+	c.Flags().BoolVar(wholeRacks, "whole-racks", false, "like --by-rack, but up to all nodes of a rack")
 }
 
 // startLine returns the command that starts the plan.
 func startLine(r api.MigrationBody, p api.MigrationPlan) string {
-	if r.Goal == "secure" {
-		return "csm cluster secure " + resource.Last(p.Cluster)
-	}
+	isSecure := r.Goal == "secure"
 	words := []string{"csm", "migration", "start", "-c", resource.Last(p.Cluster)}
+	if isSecure {
+		words = []string{"csm", "cluster", "secure", resource.Last(p.Cluster)}
+	}
+
 	add := func(given bool, flag ...string) {
 		if given {
 			words = append(words, flag...)
 		}
 	}
-	add(r.Goal != defaultGoal, "--goal", r.Goal)
+	add(r.Goal != defaultGoal && !isSecure, "--goal", r.Goal)
 	add(r.Quiet != "", "--quiet-period", r.Quiet)
 	add(r.VerifyEndpoints, "--verify-endpoints")
 	add(r.ByRack, "--by-rack")
+	add(r.WholeRacks, "--whole-racks")
 	for _, w := range r.Windows {
 		add(true, "--window", w)
+	}
+
+	if isSecure {
+		return cli.ShellWords(words...)
 	}
 	return cli.ShellWords(words...) + " --reason '…' --plan " + p.PlanHash[:16]
 }
@@ -56,11 +68,12 @@ func readPlan(s *cli.Session, r api.MigrationBody) (p api.MigrationPlan, raw jso
 	if err != nil {
 		return p, nil, err
 	}
-	if r.Goal == "secure" && (r.ByRack || r.VerifyEndpoints) {
-		return p, nil, fault.New(fault.Invalid, "usage", "--goal secure takes neither --by-rack nor --verify-endpoints").Do("leave the flag out")
+	if r.Goal == "secure" && r.VerifyEndpoints {
+		return p, nil, fault.New(fault.Invalid, "usage", "--goal secure does not take --verify-endpoints").Do("leave the flag out")
 	}
 	if r.Goal == "secure" {
-		return cli.Get(s, op.PlanSecureMigration(cluster, api.SecureBody{Quiet: r.Quiet, Windows: r.Windows}))
+		return cli.Get(s, op.PlanSecureMigration(cluster, api.SecureBody{Quiet: r.Quiet, Windows: r.Windows, ByRack: r.ByRack,
+			WholeRacks: r.WholeRacks}))
 	}
 	return cli.Get(s, op.PlanMigration(cluster, r))
 }
@@ -194,7 +207,7 @@ func startCommand(a *cli.App) *cobra.Command {
 				Do("check it again with `csm migration plan -c %s`", resource.Last(p.Cluster))
 		}
 		m, raw, err := cli.Send(s, op.StartMigration(p.Cluster, api.MigrationStart{PlanHash: p.PlanHash, Reason: s.Reason,
-			Goal: r.Goal, Quiet: r.Quiet, VerifyEndpoints: r.VerifyEndpoints, ByRack: r.ByRack, Windows: r.Windows}))
+			Goal: r.Goal, Quiet: r.Quiet, VerifyEndpoints: r.VerifyEndpoints, ByRack: r.ByRack, WholeRacks: r.WholeRacks, Windows: r.Windows}))
 		if err != nil || s.DryRun {
 			return err
 		}

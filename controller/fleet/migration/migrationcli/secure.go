@@ -49,13 +49,14 @@ func Secure(a *cli.App) *cobra.Command {
 			"On a secured cluster it does only what is missing, and tries each protection again.\n\n" +
 			"Exit codes: 0 secured, 1 halted, 3 blocked, not confirmed or a protection is lost, 6 the plan is outdated,\n" +
 			"9 paused or --timeout ended first.",
-		Example: "  csm cluster secure prod-eu --dry-run\n  csm cluster secure prod-eu --app orders --app billing --quiet-period 168h\n" +
+		Example: "  csm cluster secure prod-eu --dry-run\n  csm cluster secure prod-eu --app orders --app billing --by-rack --quiet-period 168h\n" +
 			"  csm cluster secure prod-eu --app orders --manifest dc1.yaml --out-dir patches"}
 	flags := c.Flags()
 	flags.StringSliceVar(&x.body.Skip, "skip", nil, "leave out this stage of the plan, and those that need it")
 	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan only offers: nodes-only, endpoints, jmx, post-quantum or local-logins")
 	flags.StringVar(&x.body.Quiet, "quiet-period", "", "how long clients are watched before a stage (default 24h; 0s in a trial or for one unused node)")
 	flags.StringArrayVar(&x.body.Windows, "window", nil, "maintenance window in which nodes restart, UTC: 'Mon-Fri 01:00-05:00'")
+	addRackFlags(c, &x.body.ByRack, &x.body.WholeRacks)
 	x.addFlags(c)
 	x.out.addFlags(c, "each pass and node")
 	return a.Run(c, func(s *cli.Session, args []string) (err error) {
@@ -207,7 +208,7 @@ func (x *securing) start(p api.MigrationPlan) (err error) {
 		return err
 	}
 	x.m, x.raw, err = cli.Send(x.Session, op.SecureMigration(x.cluster, api.SecureStart{Skip: x.body.Skip, Add: x.body.Add, Quiet: x.body.Quiet,
-		Windows: x.body.Windows, PlanHash: p.PlanHash, Reason: x.Reason}))
+		Windows: x.body.Windows, ByRack: x.body.ByRack, WholeRacks: x.body.WholeRacks, PlanHash: p.PlanHash, Reason: x.Reason}))
 	return err
 }
 
@@ -235,6 +236,10 @@ func (x *securing) resume() error {
 	if x.body.Quiet != "" && quiet.Seconds() != x.m.QuietSeconds || slices.ContainsFunc(x.body.Skip, pending) || slices.ContainsFunc(x.body.Add, skipped) ||
 		len(x.body.Windows) > 0 && !slices.Equal(x.body.Windows, x.m.Secure.Windows) {
 		return fault.New(fault.Refused, "migration-blocked", "%s has another --skip, --add, --quiet-period or --window", id).
+			Do("leave the flag out, or run `%s --reason 'new plan'` first; the finished stages stay", commandFor(x.m, "abort"))
+	}
+	if x.body.ByRack && !x.m.Secure.ByRack || x.body.WholeRacks && !x.m.Secure.WholeRacks {
+		return fault.New(fault.Refused, "migration-blocked", "%s restarts fewer nodes at once", id).
 			Do("leave the flag out, or run `%s --reason 'new plan'` first; the finished stages stay", commandFor(x.m, "abort"))
 	}
 	if x.out.dir != "" {

@@ -2386,6 +2386,7 @@ type MigrationBody struct {
 	Goal            *string  `json:"goal,omitzero"`            // default mutual-tls (known values: mutual-tls, logins, restart)
 	Quiet           *string  `json:"quiet,omitzero"`           // how long no client may have been seen that a pass would cut off; default 24h, or 0s in a trial
 	VerifyEndpoints *bool    `json:"verifyEndpoints,omitzero"` // turn on require_endpoint_verification between nodes
+	WholeRacks      *bool    `json:"wholeRacks,omitzero"`      // like byRack, but up to all nodes of a rack
 	Windows         []string `json:"windows,omitzero"`         // nodes restart only then, UTC
 }
 
@@ -2395,7 +2396,7 @@ type MigrationControl struct {
 
 type MigrationEstimate struct {
 	RestartSeconds float64 `json:"restartSeconds"` // the mean of the timed restarts, or an assumption if there are none
-	Seconds        float64 `json:"seconds"`        // the remaining restarts, one after the other, and quiet periods
+	Seconds        float64 `json:"seconds"`        // the remaining restarts and quiet periods
 	Text           string  `json:"text"`
 	TimedRestarts  int64   `json:"timedRestarts"`
 }
@@ -2448,6 +2449,7 @@ type MigrationStart struct {
 	Quiet           *string  `json:"quiet,omitzero"`  // how long no client may have been seen that a pass would cut off; default 24h, or 0s in a trial
 	Reason          string   `json:"reason"`
 	VerifyEndpoints *bool    `json:"verifyEndpoints,omitzero"` // turn on require_endpoint_verification between nodes
+	WholeRacks      *bool    `json:"wholeRacks,omitzero"`      // like byRack, but up to all nodes of a rack
 	Windows         []string `json:"windows,omitzero"`         // nodes restart only then, UTC
 }
 
@@ -4023,10 +4025,12 @@ type ScheduleDrillRequest struct {
 }
 
 type SecureBody struct {
-	Add     []string `json:"add,omitzero"`     // stages that cost further restarts or cut off a user of JMX
-	Quiet   *string  `json:"quiet,omitzero"`   // default 24h; 0s in a trial, or for one node that has seen no client
-	Skip    []string `json:"skip,omitzero"`    // stages to leave out, with those that need them
-	Windows []string `json:"windows,omitzero"` // nodes restart only then, UTC
+	Add        []string `json:"add,omitzero"`        // stages that cost further restarts or cut off a user of JMX
+	ByRack     *bool    `json:"byRack,omitzero"`     // restart up to 16 nodes of a rack at once
+	Quiet      *string  `json:"quiet,omitzero"`      // default 24h; 0s in a trial, or for one node that has seen no client
+	Skip       []string `json:"skip,omitzero"`       // stages to leave out, with those that need them
+	WholeRacks *bool    `json:"wholeRacks,omitzero"` // like byRack, but up to all nodes of a rack
+	Windows    []string `json:"windows,omitzero"`    // nodes restart only then, UTC
 }
 
 type SecureClient struct {
@@ -4049,10 +4053,12 @@ type SecurePlan struct {
 }
 
 type SecureProgress struct {
+	ByRack       bool          `json:"byRack,omitzero"`
 	Proofs       []SecureProof `json:"proofs"`       // empty unless the state is done
 	Roles        []string      `json:"roles"`        // whose passwords the migration has set
 	RolesWritten bool          `json:"rolesWritten"` // setLogins has succeeded, and may be repeated
 	Stages       []SecureStage `json:"stages"`
+	WholeRacks   bool          `json:"wholeRacks,omitzero"`
 	Windows      []string      `json:"windows,omitzero"` // nodes restart only then, UTC
 }
 
@@ -4071,12 +4077,14 @@ type SecureStage struct {
 }
 
 type SecureStart struct {
-	Add      []string `json:"add,omitzero"`   // stages that cost further restarts or cut off a user of JMX
-	PlanHash string   `json:"planHash"`       // of migrations:planSecure for the same body
-	Quiet    *string  `json:"quiet,omitzero"` // default 24h; 0s in a trial, or for one node that has seen no client
-	Reason   string   `json:"reason"`
-	Skip     []string `json:"skip,omitzero"`    // stages to leave out, with those that need them
-	Windows  []string `json:"windows,omitzero"` // nodes restart only then, UTC
+	Add        []string `json:"add,omitzero"`    // stages that cost further restarts or cut off a user of JMX
+	ByRack     *bool    `json:"byRack,omitzero"` // restart up to 16 nodes of a rack at once
+	PlanHash   string   `json:"planHash"`        // of migrations:planSecure for the same body
+	Quiet      *string  `json:"quiet,omitzero"`  // default 24h; 0s in a trial, or for one node that has seen no client
+	Reason     string   `json:"reason"`
+	Skip       []string `json:"skip,omitzero"`       // stages to leave out, with those that need them
+	WholeRacks *bool    `json:"wholeRacks,omitzero"` // like byRack, but up to all nodes of a rack
+	Windows    []string `json:"windows,omitzero"`    // nodes restart only then, UTC
 }
 
 type SecuredSettings struct {

@@ -23,6 +23,16 @@ const windowsField: Field = {
   placeholder: 'Any time, or such as Mon-Fri 01:00-05:00',
 }
 
+const paceField: Field = {
+  key: 'pace',
+  label: 'Restart',
+  choices: {
+    single: 'One node at a time',
+    'by-rack': 'Up to 16 nodes of a rack at a time',
+    'whole-racks': 'Up to a whole rack at a time',
+  },
+}
+
 /** While it is empty, it shows the time that the controller chooses for this cluster. */
 function WatchInput({
   cluster,
@@ -49,9 +59,15 @@ function WatchInput({
   )
 }
 
-const timingOf = ({ quiet, windows }: Values) => ({ quiet: quiet || undefined, windows: splitLines(windows) })
-const timingFlags = ({ quiet, windows }: Values): Word[] => [
+const timingOf = ({ quiet, windows, pace }: Values) => ({
+  quiet: quiet || undefined,
+  windows: splitLines(windows),
+  byRack: pace === 'by-rack' || undefined,
+  wholeRacks: pace === 'whole-racks' || undefined,
+})
+const timingFlags = ({ quiet, windows, pace }: Values): Word[] => [
   ['--quiet-period', quiet],
+  ...(pace && pace !== 'single' ? [`--${pace}`] : []),
   ...splitLines(windows).map((window): Word => ['--window', window]),
 ]
 
@@ -90,6 +106,7 @@ export function StartMigration({
       fields={[
         { key: 'goal', label: 'Goal', choices: goals },
         { key: 'quiet', ...watching, initial: '24h', when: ({ goal }) => goal !== 'restart' },
+        paceField,
         windowsField,
         reasonField,
       ]}
@@ -129,6 +146,7 @@ export function Secure({ cluster, primary }: { cluster: string; primary?: boolea
       description="CSM waits for each client that a stage would cut off, and twice for you, to set and confirm the passwords. See docs/guides/secure.md"
       fields={[
         { key: 'quiet', ...watching, input: (value, onChange) => <WatchInput {...{ cluster, value, onChange }} /> },
+        paceField,
         windowsField,
         { key: 'skip', label: 'Leave out these stages', type: 'list', pick: optionalStages, placeholder: 'None' },
         { key: 'add', label: 'Add these, even if they cost restarts', type: 'list', pick: doors, placeholder: 'None' },

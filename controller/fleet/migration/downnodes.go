@@ -1,0 +1,178 @@
+package migration
+
+import (
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// A node that is down holds only the restarts that would cost a quorum. Its agent prepares it, so that it starts like the others.
+
+// The codes of the rollouts' gates that say that a node may not serve its replicas.
+const (
+	memberDown = "member-down"
+	agentAway  = "agent-away"
+)
+
+// noteMissing fills f.missing from the rollouts' gates. It leaves out pods, because Kubernetes stops at one that is not ready.
+func (f *facts) noteMissing() {
+	f.missing = map[string]string{}
+	for _, x := range f.rolloutGates {
+		isHost := f.node(x.Node) != nil && !f.isPod(x.Node)
+		if f.restartsRacks && isHost && (x.Code == memberDown || x.Code == agentAway) {
+			f.missing[x.Node] = x.Code
+		}
+	}
+}
+
+// isMissing reports whether a node may not serve its replicas: it is stopped, a peer sees it down, or its agent is away.
+func (f facts) isMissing(node string) bool { return f.missing[node] != "" }
+
+// isDown reports whether a node is down, and its agent does not contradict that.
+func (f facts) isDown(node string) bool {
+	return f.missing[node] == memberDown && !isServing(f.node(node))
+}
+
+func isServing(n *move.Standing) bool { return n.Connected && n.Running }
+
+// mayBeCutOff reports whether a node that has just restarted runs, but a peer sees it down. Its new settings may be the cause.
+func (r *run) mayBeCutOff(f facts, node string) bool {
+	m := r.member(node)
+	isRecent := node == r.Last || r.Spec.ByRack && m != nil && m.Done && f.shareRack(node, r.Last)
+	return isRecent && isServing(f.node(node))
+}
+
+// sparesQuorum reports whether each keyspace keeps its quorums if a node restarts while another is missing.
+func (r *run) sparesQuorum(f facts, restarting, missing string) bool {
+	a, b := f.node(restarting), f.node(missing)
+	if a.Datacenter == "" || b.Datacenter == "" {
+		return false
+	}
+	if a.Datacenter == b.Datacenter {
+		return a.Rack == b.Rack && r.areRacksSafe(f)
+	}
+
+	// QUORUM counts the replicas of all data centres, so each may lack only one.
+	for other := range f.missing {
+		isSecond := other != missing && f.node(other).Datacenter == b.Datacenter
+		if isSecond && !(f.shareRack(other, missing) && r.areRacksSafe(f)) {
+			return false
+		}
+	}
+	isAuthThin := f.isAuthScattered && r.usesLogins(r.previousLevel(), r.Level)
+	return f.placement.KnowsThin && f.placement.Thin == "" && !isAuthThin
+}
+
+// isHeldByMissing reports whether a node cannot restart until another is back.
+func (r *run) isHeldByMissing(f facts, node string) bool {
+	for missing := range f.missing {
+		if !r.mayBeCutOff(f, missing) && !r.sparesQuorum(f, node, missing) {
+			return true
+		}
+	}
+	return false
+}
+
+// excusedFor returns the nodes that need not be up for a restart of these members, which are of one rack.
+func (r *run) excusedFor(f facts, next []*member) map[string]bool {
+	excused := map[string]bool{}
+	for node := range f.missing {
+		if !r.mayBeCutOff(f, node) && r.sparesQuorum(f, next[0].node, node) {
+			excused[node] = true
+		}
+	}
+
+	if r.continuesRack(f, next) {
+		for _, m := range r.members {
+			if f.shareRack(m.node, r.Last) {
+				excused[m.node] = true
+			}
+		}
+	}
+
+	for _, m := range next {
+		delete(excused, m.node)
+	}
+	return excused
+}
+
+// postponeHeld moves the members that must wait for a missing node to the end, and the missing ones behind them.
+func (r *run) postponeHeld(f facts, order []*member) []*member {
+	if len(f.missing) == 0 {
+		return order
+	}
+
+	var free, held, missing []*member
+	isHeld := map[rack]bool{}
+	for _, m := range order {
+		at := f.rackOf(m.node)
+		if _, isJudged := isHeld[at]; !isJudged {
+			isHeld[at] = r.isHeldByMissing(f, m.node)
+		}
+
+		switch {
+		case f.isMissing(m.node):
+			missing = append(missing, m)
+		case isHeld[at]:
+			held = append(held, m)
+		default:
+			free = append(free, m)
+		}
+	}
+	return slices.Concat(free, held, missing)
+}
+
+// mayPrepareDown reports whether a member is down, and may start with the settings of this pass. It cannot be a canary.
+func (s step) mayPrepareDown(m *member) bool {
+	if !s.isDown(m.node) {
+		return false
+	}
+
+	edit := s.stepOf(s.facts, beforeEdit, []*member{m})
+	needsCanary := edit.addsLogins() && edit.watch != nil && !edit.watch.hasCanary
+	return !needsCanary && len(edit.judge()) == 0
+}
+
+// mayLeaveBehind reports whether the next pass may begin although some members are down. Each must have the file and the stores
+// of this pass, because a node that is two passes behind cannot link.
+func (r *run) mayLeaveBehind(f facts) bool {
+	isBehind := func(m *member) bool {
+		n := f.node(m.node)
+		isPrepared := phaseOf(m, n) == agentv1.StepPhase_STEP_PHASE_READY && tlschange.Same(fileSettings(n), r.settingsAt(m, r.Level))
+		return !m.Done && !(f.isDown(m.node) && isPrepared)
+	}
+	if slices.ContainsFunc(r.members, isBehind) || r.countRestarted() == 0 {
+		return false
+	}
+
+	next, more := r.nextLevel()
+	return more && !r.lacksRoles() && !r.stepTo(f, next).needsHandshakes()
+}
+
+// downReasons names the nodes that are down, for a step that needs each node.
+func (f facts) downReasons(purpose string) (out []Reason) {
+	for i := range f.nodes {
+		if n := &f.nodes[i]; f.isDown(n.Node) {
+			x := unfitReasons(n)[0]
+			x.Message += "; " + purpose
+			out = append(out, x)
+		}
+	}
+	return out
+}
+
+// hasStandIn reports whether a node is down while another shows the clients of its data centre. None stands in for the only canary.
+func (s step) hasStandIn(node string) bool {
+	if s.missing[node] != memberDown {
+		return false
+	}
+
+	isCanary := func(m *member) bool { return s.addsLogins() && m.Done }
+	down := s.member(node)
+	return down != nil && slices.ContainsFunc(s.members, func(m *member) bool {
+		isPeer := s.node(m.node).Datacenter == s.node(node).Datacenter && !s.isMissing(m.node)
+		return isPeer && (isCanary(m) || !isCanary(down))
+	})
+}

@@ -1,0 +1,189 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+// With Spec.ByRack, several nodes of one rack restart at once. Each pass begins with one node, and each node that is back adds a place.
+
+const (
+	authKeyspace = "system_auth"
+	// safeAuthReplicas lets logins survive a rack, since Cassandra reads roles at LOCAL_QUORUM.
+	safeAuthReplicas = 3
+	// wholeRack is the width of Spec.WholeRacks.
+	wholeRack = math.MaxInt
+)
+
+// A rack is named together with its data centre.
+type rack struct{ datacenter, name string }
+
+func (x rack) String() string { return x.datacenter + "/" + x.name }
+
+// rackOf returns the zero rack for a node that the cluster does not have.
+func (f facts) rackOf(node string) rack {
+	if n := f.node(node); n != nil {
+		return rack{n.Datacenter, n.Rack}
+	}
+	return rack{}
+}
+
+func (f facts) shareRack(a, b string) bool { return f.rackOf(a) == f.rackOf(b) }
+
+// readPlacement judges system_auth apart from the other keyspaces, because it matters only to passes with logins.
+func (f *facts) readPlacement(ctx context.Context, q state.Querier, cluster string) (err error) {
+	if f.placement, err = ring.PlacementOf(ctx, q, cluster); err != nil {
+		return fmt.Errorf("read the placement of %s: %w", cluster, err)
+	}
+
+	others := f.placement
+	if f.restartsRacks {
+		f.isAuthScattered = slices.Contains(others.Scattered, authKeyspace)
+		others.Scattered = slices.DeleteFunc(slices.Clone(others.Scattered), func(name string) bool { return name == authKeyspace })
+	}
+	f.width, f.whyNarrow = rotation.RackWidth(f.nodes, others)
+	return nil
+}
+
+// hasWeakAuth reports whether the loss of one rack can lock roles out. Older agents report only the worst cases.
+func (f facts) hasWeakAuth() bool {
+	if replicas := f.placement.AuthReplicas; replicas > 0 {
+		return replicas < safeAuthReplicas
+	}
+	return f.isAuthScattered || slices.Contains(f.health.SingleReplica, authKeyspace)
+}
+
+// usesLogins reports whether a member asks for logins at either level.
+func (r *run) usesLogins(from, to int) bool {
+	if r.Spec.Goal == Restart {
+		return slices.ContainsFunc(r.members, func(m *member) bool { return m.Origin.HasLogins() })
+	}
+	return r.anyDiffers(from, to, func(a, b settings) bool { return a.HasLogins() || b.HasLogins() })
+}
+
+// areRacksSafe reports whether no client needs two nodes of one rack during the current pass.
+func (r *run) areRacksSafe(f facts) bool {
+	return f.width > 1 && !(f.hasWeakAuth() && r.usesLogins(r.previousLevel(), r.Level))
+}
+
+// widthOf returns the most nodes that a Spec lets restart at once where racks are safe.
+func (f facts) widthOf(s Spec) int {
+	switch {
+	case !s.ByRack:
+		return 1
+	case s.WholeRacks && f.width > 1:
+		return wholeRack
+	}
+	return f.width
+}
+
+// goesByRack reports whether the current pass may restart several nodes at once.
+func (r *run) goesByRack(f facts) bool { return f.restartsRacks && r.Spec.ByRack && r.areRacksSafe(f) }
+
+// countRestarted counts the members that have come back with the settings of this pass.
+func (r *run) countRestarted() (count int) {
+	for _, m := range r.members {
+		if m.Done && m.Step != 0 {
+			count++
+		}
+	}
+	return count
+}
+
+// hasWidened reports whether the pass goes by rack, and has begun a second restart. The first is checked like any single one.
+func (r *run) hasWidened(f facts) bool {
+	return r.goesByRack(f) && r.countRestarted()+len(r.restartingMembers(f)) > 1
+}
+
+// continuesRack reports whether these members join or follow restarts in their own rack. The state of that rack then matters
+// to no gate.
+func (r *run) continuesRack(f facts, next []*member) bool {
+	return f.shareRack(next[0].node, r.Last) && r.hasWidened(f)
+}
+
+// changesRack reports whether these members begin the turn of another rack.
+func (r *run) changesRack(f facts, next []*member) bool {
+	return f.restartsRacks && r.Spec.ByRack && f.node(r.Last) != nil && !f.shareRack(next[0].node, r.Last)
+}
+
+// freePlaces returns how many more nodes may restart now.
+func (r *run) freePlaces(f facts) int {
+	restarting, width := r.restartingMembers(f), 1
+	if r.goesByRack(f) && r.passInProgress() {
+		width = min(f.widthOf(r.Spec), r.countRestarted()+1)
+	}
+
+	for _, m := range restarting {
+		isRestoring := f.node(m.node).Migration.GetPhase() == agentv1.StepPhase_STEP_PHASE_RESTORING
+		if m.Until == 0 || isRestoring || !f.shareRack(m.node, r.Last) {
+			return 0
+		}
+	}
+	return width - len(restarting)
+}
+
+// fillPlaces chooses the members for the free places: from the rack that is restarting, or else from that of the first in order.
+// A member in a repair goes only when no other can.
+func (r *run) fillPlaces(f facts, order []*member) []*member {
+	first := order[0].node
+	if len(r.restartingMembers(f)) > 0 {
+		first = r.Last
+	} else if !r.goesByRack(f) || f.isMissing(first) {
+		return order[:1]
+	}
+
+	candidates := slices.DeleteFunc(slices.Clone(order), func(m *member) bool { return !f.shareRack(m.node, first) || f.isMissing(m.node) })
+	if len(candidates) == 0 {
+		return nil
+	}
+
+	restart := step{run: r, facts: f, at: beforeRestart, subjects: candidates}
+	mayWait := f.now.Before(restart.repairWaitEnds())
+
+	next := r.takePlaces(f, candidates, func(m *member) bool { return mayWait && f.health.RepairWith(m.node, r.Look) != "" })
+	if len(next) == 0 {
+		next = r.takePlaces(f, candidates, func(*member) bool { return false })
+	}
+	return next
+}
+
+// takePlaces leaves a seed of the data centre up, unless that seed restarts alone.
+func (r *run) takePlaces(f facts, candidates []*member, isHeld func(*member) bool) (next []*member) {
+	places, restarting := r.freePlaces(f), r.restartingMembers(f)
+	seeds, seedsUp := r.countSeeds(f, f.rackOf(candidates[0].node).datacenter)
+
+	for _, m := range candidates {
+		if len(next) >= places {
+			break
+		}
+
+		left := seedsUp
+		if f.node(m.node).Migration.GetIsSeed() {
+			left--
+		}
+
+		isAlone := len(restarting)+len(next) == 0
+		if (seeds == 0 || left > 0 || isAlone) && !isHeld(m) {
+			next, seedsUp = append(next, m), left
+		}
+	}
+	return next
+}
+
+func (r *run) countSeeds(f facts, datacenter string) (all, up int) {
+	for _, m := range r.members {
+		if n := f.node(m.node); n.Migration.GetIsSeed() && n.Datacenter == datacenter {
+			if all++; !f.isMissing(m.node) && !f.isRestarting(m) {
+				up++
+			}
+		}
+	}
+	return all, up
+}
