@@ -212,7 +212,7 @@ func TestAWindowHidesNoStoppedNode(t *testing.T) {
 	r.nodes[0].down = true
 	r.w.Log.Clock.Advance(time.Hour)
 	r.turn()
-	if got, err := r.Waits(t.Context()); err != nil || !strings.Contains(fmt.Sprint(got), "Cassandra is not running") {
+	if got, err := r.Waits(t.Context()); err != nil || !strings.Contains(fmt.Sprint(got), "Cassandra is stopped on prod/n1") {
 		t.Errorf("conditions: got %v and %v, want the stopped node", got, err)
 	}
 }

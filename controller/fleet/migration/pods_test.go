@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
@@ -199,4 +200,31 @@ func TestARollbackFollowsPodsThatWentOnWithAnEarlierPatch(t *testing.T) {
 		n.run(mutual)
 	}
 	r.until("ready for the patch undo-3.yaml")
+}
+
+func TestARingOfHostsAndPodsHasTwoQuietPeriods(t *testing.T) {
+	r := toWatch(t, stock.After(tlschange.Encrypt, false), "aabb", time.Minute)
+	pods := r.nodes[2:]
+	r.makePods(pods...)
+	r.spec.Skip = protection.Doors
+	if got, want := r.plan().Impact.Time, "with 2 quiet periods"; !strings.Contains(got, want) {
+		t.Errorf("the plan's time: got %q, want %q in it", got, want)
+	}
+
+	r.start()
+	r.answer()
+	r.until("before pass 1")
+
+	secured := securedAfter(tlschange.Require)
+	secured.Internode.Peers, secured.JVM = tlschange.NoPeerCA, tlschange.JVM{}
+	r.patch("pass-3.yaml", secured, pods...)
+	r.stuckAt("before n2 asks for logins", "n1")
+
+	r.until("n2 restarts")
+	for range 6 {
+		r.turn()
+	}
+	if !r.waitsFor(migration.PasswordsNeeded) {
+		t.Errorf("after the last restart: got the waits %+v, want the passwords", r.status().Awaits)
+	}
 }

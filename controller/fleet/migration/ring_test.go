@@ -41,6 +41,10 @@ type node struct {
 	works       []*agentv1.Work
 	// isSilent makes its agent answer no health request, and isAway makes it do nothing at all.
 	isSilent, isAway bool
+	// takes is how many more turns its restart needs, during which it is down.
+	takes int
+	// hintsFor are the positions of the nodes for which it keeps hints.
+	hintsFor []int
 	// amend changes each answer. It may be nil.
 	amend func()
 }
@@ -55,6 +59,7 @@ type ring struct {
 	nodes []*node
 	// strangers are members without an agent.
 	strangers int
+	placement *agentv1.Placement
 	// restarts lists the nodes that called their hooks; those of one turn are joined by "+".
 	restarts []string
 }
@@ -65,7 +70,7 @@ func newRing(t *testing.T, size int, origin tlschange.Settings) *ring {
 
 func ringOf(t *testing.T, w *resttest.World, size int, origin tlschange.Settings) *ring {
 	r := &ring{t: t, w: w, Migrations: migration.Migrations{Store: w.Log.Store, Log: w.Log, Clock: w.Log.Clock},
-		spec: migration.Spec{Cluster: w.Cluster("prod"), Goal: migration.MutualTLS}}
+		spec: migration.Spec{Cluster: w.Cluster("prod"), Goal: migration.MutualTLS}, placement: &agentv1.Placement{Replicas: 3}}
 	for range size {
 		r.join(origin)
 	}
@@ -124,6 +129,9 @@ func (r *ring) turn() {
 func (n *node) act(t *agentv1.MigrationTarget) (restarts bool) {
 	f, want := n.facts, tlschange.FromProto(t.GetSettings())
 	switch {
+	case f.Phase == agentv1.StepPhase_STEP_PHASE_RESTARTING && n.takes > 0:
+		n.takes--
+		n.down = n.takes > 0
 	case f.Phase == agentv1.StepPhase_STEP_PHASE_RESTARTING && n.fails:
 		f.Phase, f.Detail, n.file = agentv1.StepPhase_STEP_PHASE_FAILED, "the hook failed", n.running
 	case f.Phase == agentv1.StepPhase_STEP_PHASE_RESTARTING:
@@ -154,7 +162,10 @@ func (r *ring) check(n *node, t *agentv1.Target) {
 		m.Up = i >= len(r.nodes) || !r.nodes[i].down && !r.nodes[i].cutOff
 		n.Instance.Ring.Members = append(n.Instance.Ring.Members, m)
 	}
-	n.Instance.Health = &agentv1.HealthFacts{Time: now, Look: t.Look, Placement: &agentv1.Placement{Replicas: 3}, Works: n.works}
+	n.Instance.Health = &agentv1.HealthFacts{Time: now, Look: t.Look, Placement: r.placement, Works: n.works, Hints: &agentv1.Hints{}}
+	for _, i := range n.hintsFor {
+		n.Instance.Health.Hints.HostIds = append(n.Instance.Health.Hints.HostIds, member(i).HostId)
+	}
 	n.Instance.Clients = &agentv1.ClientFacts{Time: now, Seen: n.clients, Unseen: n.clientsUnseen}
 	n.facts.Links = &agentv1.LinkCheck{Look: t.Look, Encrypted: 4, Watches: t.Migration.GetWatch() && !n.cannotWatch}
 	if n.plainFrom != "" {

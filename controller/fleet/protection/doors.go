@@ -56,10 +56,13 @@ func (n Node) whyLineFails() string {
 
 // Obstacle says why CSM cannot close a door on all nodes, or returns "".
 func (c Cluster) Obstacle(name string) string {
+	// An agent reads the options and libraries of the JVM from its process, so a stopped node is taken to be like the others.
+	needsProcess := name != tlschange.NodesOnly && slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Running })
+
 	for _, n := range c.Nodes {
 		if d := n.door(name); d == nil {
 			return "upgrade the agent of " + n.id()
-		} else if d.Obstacle != "" {
+		} else if d.Obstacle != "" && (n.Running || !needsProcess) {
 			return "on " + n.id() + ", " + d.Obstacle
 		}
 	}
