@@ -24,6 +24,15 @@ func NoRestart(duration string) PlanImpact {
 }
 
 // Impact says what the rollout does to a running cluster.
-func (p Plan) Impact() PlanImpact {
-	return NoRestart(fmt.Sprintf("about %s, if nothing holds it", cli.Span(time.Duration(p.Seconds*float64(time.Second)))))
+func (p Plan) Impact(safe SafeWidth) PlanImpact {
+	out := NoRestart(p.duration() + ", if nothing holds it" + p.widthAdvice(safe))
+	if why := p.replicaRisk(p.Width, safe); why != "" {
+		const text = "quorum queries can fail if a change goes wrong, because width %d can change two replicas at once: %s"
+		out.Outage, out.Disrupts = fmt.Sprintf(text, p.Width, why), true
+	}
+	return out
+}
+
+func (p Plan) duration() string {
+	return "about " + cli.Span(time.Duration(p.Seconds*float64(time.Second)))
 }

@@ -40,6 +40,8 @@ type Plan struct {
 	End     time.Time `json:"endTime"`
 	// Hash is the value to pass to Start.
 	Hash string `json:"planHash"`
+
+	pace Pace
 }
 
 // Wave is a group of nodes that finishes before the next group begins.
@@ -129,7 +131,7 @@ func MakePlan(s Spec, nodes []move.Standing, now time.Time, pace Pace) (Plan, er
 	if err := s.check(); err != nil {
 		return Plan{}, err
 	}
-	p := Plan{Spec: s, BakeSeconds: s.Bake.Seconds()}
+	p := Plan{Spec: s, BakeSeconds: s.Bake.Seconds(), pace: pace}
 	wanted := map[string]bool{}
 	for _, n := range s.Nodes {
 		wanted[n] = true

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -83,6 +84,25 @@ func maxParallelNodes(nodes []move.Standing, p ring.Placement) (width int, why s
 // RackWidth returns how many nodes of a rack may restart at once. Like a failed move, a restart makes a replica unavailable.
 func RackWidth(nodes []move.Standing, p ring.Placement) (width int, why string) {
 	return maxParallelNodes(nodes, p)
+}
+
+// SafeWidth returns the width at which a rotation would replace the leaves of a cluster now.
+func (r *Rotations) SafeWidth(ctx context.Context, cluster string) (rollout.SafeWidth, error) {
+	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (safe rollout.SafeWidth, err error) {
+		nodes, err := move.Standings(ctx, q, cluster, r.clock.Now())
+		if err != nil {
+			return safe, fmt.Errorf("read the nodes of %s: %w", cluster, err)
+		}
+		placement, err := ring.PlacementOf(ctx, q, cluster)
+		if err != nil {
+			return safe, fmt.Errorf("read how %s places its replicas: %w", cluster, err)
+		}
+
+		if safe.Nodes, safe.Why = maxParallelNodes(nodes, placement); safe.Nodes > 1 {
+			safe.Nodes, err = ringWidth(ctx, q, nodes)
+		}
+		return safe, err
+	})
 }
 
 // paceNote returns the plan's note on how many nodes get a leaf at once.

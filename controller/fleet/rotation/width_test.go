@@ -3,6 +3,7 @@ package rotation_test
 import (
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -75,5 +76,23 @@ func TestLeavesGoToSeveralNodesOfARackWhereNoTwoHoldTheSameData(t *testing.T) {
 	w.grow(9)
 	if most := w.together(w.start(young)); most[phases.Reissue] != 3 || most[phases.Retire] != 3 {
 		t.Errorf("at once: %v, want the whole rack", most)
+	}
+}
+
+func TestARenewalIsToldTheWidthOfARotation(t *testing.T) {
+	t.Parallel()
+	for replicas, want := range map[uint32]rollout.SafeWidth{
+		3: {Nodes: 16},
+		4: {Nodes: 1, Why: "dc1 has 3 racks, and 4 are needed so that each holds one replica"},
+	} {
+		w := newWorld(t, 0)
+		w.racks, w.placement = 3, &agentv1.Placement{Replicas: replicas}
+		w.grow(3)
+
+		got, err := w.rotations.SafeWidth(ctx, cluster)
+		w.must(err)
+		if got != want {
+			t.Errorf("%d replicas: got %+v, want %+v", replicas, got, want)
+		}
 	}
 }

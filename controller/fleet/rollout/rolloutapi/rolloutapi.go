@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -15,6 +16,7 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Rollouts  *rollout.Rollouts
+	Rotations *rotation.Rotations
 	Fleet     *fleet.Fleet
 	Readiness readiness.Sources
 }

@@ -131,7 +131,11 @@ func (s *api) rollouts() {
 			if err != nil {
 				return nil, err
 			}
-			return &rest.Body[Plan]{Body: Plan{p, s.risks(ctx, p), p.Impact()}}, nil
+			safe, err := s.Rotations.SafeWidth(ctx, in.Name())
+			if err != nil {
+				return nil, err
+			}
+			return &rest.Body[Plan]{Body: Plan{p, s.risks(ctx, p), p.Impact(safe)}}, nil
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "startRollout", Method: http.MethodPost, Path: base + ":start",
 		Tags: tags, DefaultStatus: http.StatusCreated,
