@@ -438,6 +438,11 @@ func SetExcused(a *state.Apply, name string, members []string) error {
 		return err
 	}
 	r.spec.Aside = members
+	return saveSpec(a, &r)
+}
+
+// saveSpec stores a changed spec, and decides again.
+func saveSpec(a *state.Apply, r *row) error {
 	spec, err := r.spec.marshal()
 	if err != nil {
 		return err
@@ -446,7 +451,7 @@ func SetExcused(a *state.Apply, name string, members []string) error {
 		return err
 	}
 	a.Touch(state.Updated, r.name)
-	return advance(a, &r)
+	return advance(a, r)
 }
 
 // resetHealthCheck forces a new health check before the next wave begins.

@@ -373,6 +373,9 @@ var gates = []gate{
 	unavailableGate,
 	func(f Facts) []Reason { return f.Outside },
 	func(f Facts) (out []Reason) {
+		if f.Spec.waives("fell-back") {
+			return nil
+		}
 		for _, n := range f.Nodes {
 			if n.Fallen && n.Phase == Proved {
 				out = append(out, Reason{Code: "fell-back", Node: n.Name, Shown: messageAbout(wording.ChangedAgain, n.Name),

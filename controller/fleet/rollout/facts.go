@@ -103,6 +103,7 @@ func (f *Facts) readHealth(ctx context.Context, q state.Querier, r row) error {
 			switch {
 			case x.Code == "replica-down" || x.Code == "ring-moving": // the gates handle these and know how many may be down
 			case x.Code == "health-unknown" && (need.Look == 0 || begun): // no agent reports health, or it was checked when the wave began
+			case f.Spec.waives(x.Code):
 			default:
 				n.Ring = append(n.Ring, Reason{Code: x.Code, Node: n.Name, Message: x.Text, Shown: x.Shown, Remedy: remedies[x.Code]})
 			}
@@ -263,7 +264,7 @@ func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
 		}
 		switch {
 		case !m.Up && slices.Contains(f.Spec.Aside, m.HostID):
-		case m.State != "normal" && m.State != "unknown":
+		case m.State != "normal" && m.State != "unknown" && !f.Spec.waives("ring-"+m.State):
 			f.Unsettled = append(f.Unsettled,
 				Reason{Code: "ring-" + m.State, Node: name, Message: fmt.Sprintf("%s is %s", who, m.State),
 					Remedy: "wait until it is done: `nodetool status` on any node"})

@@ -9,6 +9,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+// ActiveRenewal returns the short name of a cluster's active rollout, unless a rotation owns it. It returns "" if there is none.
+func ActiveRenewal(ctx context.Context, q state.Querier, cluster string) (string, error) {
+	r, err := liveRow(ctx, q, cluster)
+	if err != nil || r == nil || r.spec.Owner != "" {
+		return "", err
+	}
+	return shortName(r.name), nil
+}
+
 // CheckIdle returns an error while any rollout is active.
 func CheckIdle(ctx context.Context, q state.Querier, _ time.Time) error {
 	var name string

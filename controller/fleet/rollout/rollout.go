@@ -88,6 +88,8 @@ type Spec struct {
 	// Aside lists the members that the owner has set aside while they are down, by host ID and by full node name. The
 	// rollout does not wait for them.
 	Aside []string `json:"setAside,omitempty"`
+	// Waived lists the waits that the owner has given up: WaiveStreams or WaiveHealth.
+	Waived []string `json:"-"`
 	// Gradual starts with one node at a time, and never moves more nodes at once than it has proved.
 	Gradual bool `json:"gradual,omitempty"`
 	// PeersOnly moves only the stores that trust a peer CA.
@@ -133,7 +135,7 @@ func (s Spec) toProto() *clusterv1.RolloutSpec {
 		MaxUnavailable: uint32(s.MaxUnavailable), Canary: uint32(s.Canary),
 		BakeMs: s.Bake.Milliseconds(), FailureBudget: uint32(s.FailureBudget), Windows: s.Windows, Blackouts: s.Blackouts,
 		Authority: s.Authority, Owner: s.Owner, Undo: s.Undo, Aside: s.Aside,
-		Gradual: s.Gradual, PeersOnly: s.PeersOnly}
+		Waived: s.Waived, Gradual: s.Gradual, PeersOnly: s.PeersOnly}
 	if !s.Start.IsZero() {
 		w.StartMs = s.Start.UnixMilli()
 	}
@@ -154,7 +156,7 @@ func specOf(w *clusterv1.RolloutSpec) Spec {
 		Bake: time.Duration(w.GetBakeMs()) * time.Millisecond, FailureBudget: int(w.GetFailureBudget()),
 		Windows: w.GetWindows(), Blackouts: w.GetBlackouts(),
 		Authority: w.GetAuthority(), Owner: w.GetOwner(), Undo: w.GetUndo(), Aside: w.GetAside(), Gradual: w.GetGradual(),
-		PeersOnly: w.GetPeersOnly()}
+		Waived: w.GetWaived(), PeersOnly: w.GetPeersOnly()}
 	if w.GetStartMs() != 0 {
 		s.Start = time.UnixMilli(w.StartMs).UTC()
 	}

@@ -138,7 +138,7 @@ func (m machine) beginWaves(a *state.Apply, r row, v View, nodes []move.Standing
 			w.Members = append(w.Members, x.Node)
 		}
 	}
-	w.Width, w.Aside = v.waveWidth(w.Kind), excludedMembers(v)
+	w.Width, w.Aside, w.Waived = v.waveWidth(w.Kind), excludedMembers(v), v.waiversInEffect()
 	if err := w.setWidth(a, nodes); err != nil {
 		return err
 	}
@@ -288,6 +288,9 @@ func (m machine) resume(a *state.Apply, r row, c *clusterv1.ControlRotation) err
 		return err
 	}
 	if err := retryLinks(a, v); err != nil {
+		return err
+	}
+	if err := m.waiveInWaves(a, r, v, c.Exceptions); err != nil {
 		return err
 	}
 	switch v.Rollout.State {
@@ -446,6 +449,9 @@ func withExceptions(v View, names []string) (View, error) {
 	for _, n := range names {
 		v.LinksAccepted = v.LinksAccepted || n == exceptLinks
 		found := n == exceptLinks || n == exceptSeen || n == exceptUnseen || n == ExceptClosing && v.MayChooseRestart
+		if isWaiver(n) && v.MayWaive {
+			v.Waived, found = slices.Concat(v.Waived, []string{n}), true
+		}
 		for i := range members {
 			if v.Kind == Takeover && members[i].Node != "" && keepLeafException(members[i]) == n {
 				members[i].Stores, found = markKeepOurs(members[i].Stores), true

@@ -30,7 +30,7 @@ func TestAnEmergencyEndsWithoutTheOldAnchorAndWithoutAPerson(t *testing.T) {
 	want := w.wanted(young)
 	p, err := w.rotations.Plan(ctx, want)
 	w.must(err)
-	if !p.Emergency || len(p.Relaxed) != 4 || len(p.Withdraw) != 1 {
+	if !p.Emergency || len(p.Relaxed) != 6 || len(p.Withdraw) != 1 {
 		t.Fatalf("the plan gives up %+v, withdraws %v", p.Relaxed, p.Withdraw)
 	}
 	for _, x := range p.Relaxed {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -17,9 +18,16 @@ const (
 	relaxCanary = "canary"  // other nodes wait until the first node's clients have reconnected
 	relaxSeen   = "seen"    // the retire waits for unregistered clients
 	relaxByHand = "by-hand" // an operator must confirm the retire
+
+	relaxStreams  = rollout.WaiveStreams // no node begins while a member streams, joins, leaves or moves
+	relaxVersions = "one-version"        // all members run one release line of Cassandra
 )
 
-var relaxable = []string{relaxWidth, relaxCanary, relaxSeen, relaxByHand}
+var (
+	// relaxableAtFirst applies until schemaWaivers is in force.
+	relaxableAtFirst = []string{relaxWidth, relaxCanary, relaxSeen, relaxByHand}
+	relaxable        = slices.Concat(relaxableAtFirst, []string{relaxStreams, relaxVersions})
+)
 
 // Wanted is a request for a rotation.
 type Wanted struct {
@@ -44,7 +52,12 @@ func (w Wanted) check() error {
 }
 
 // relaxedCodes returns the codes of the relaxed gates, in order.
-func (w Wanted) relaxedCodes() ([]string, error) {
+func (w Wanted) relaxedCodes(hasWaivers bool) ([]string, error) {
+	offered := relaxableAtFirst
+	if hasWaivers {
+		offered = relaxable
+	}
+
 	if !w.Emergency {
 		if len(w.Keep) > 0 {
 			return nil, fault.New(fault.Invalid, "not-an-emergency", "only an emergency gives anything up").
@@ -53,12 +66,12 @@ func (w Wanted) relaxedCodes() ([]string, error) {
 		return nil, nil
 	}
 	for _, k := range w.Keep {
-		if !slices.Contains(relaxable, k) {
+		if !slices.Contains(offered, k) {
 			return nil, fault.New(fault.Invalid, "bad-keep", "an emergency does not give up %.40q", k).
-				Do("use one of %v; all else is kept always", relaxable)
+				Do("use one of %v; all else is kept always", offered)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(relaxable), func(x string) bool {
+	return slices.DeleteFunc(slices.Clone(offered), func(x string) bool {
 		concernsClients := x == relaxCanary || x == relaxSeen
 		return slices.Contains(w.Keep, x) || w.Peers && concernsClients
 	}), nil
@@ -108,6 +121,13 @@ func (v View) relaxations() (out []Relaxation) {
 		case relaxByHand:
 			r.GivesUp = "the old CA is withdrawn as soon as every other gate holds, without a person"
 			r.Risk = "`csm rotation rollback` ends at that moment; until then it gives leaves of the CA that is in other hands"
+		case relaxStreams:
+			r.GivesUp = "nodes change while members stream, join, leave or move"
+			r.Risk = "streams survive the new certificates, but fail when CSM closes the old connections: start that rebuild, " +
+				"bootstrap, decommission or move again afterwards"
+		case relaxVersions:
+			r.GivesUp = "the rotation runs during an upgrade of Cassandra"
+			r.Risk = "release lines reload their files differently, so the first node does not show how the others behave; each node is still proved"
 		}
 		out = append(out, r)
 	}

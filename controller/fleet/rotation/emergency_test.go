@@ -16,12 +16,12 @@ func emergency(p phases.Phase) View {
 	for _, g := range All() {
 		v.Relaxed = append(v.Relaxed, g.Code)
 	}
-	v.Relaxed = append(v.Relaxed, relaxWidth, relaxByHand)
+	v.Relaxed = append(v.Relaxed, relaxWidth, relaxByHand, relaxStreams)
 	return v
 }
 
 // The other gates decide the same in an emergency, even if the state claims that they are relaxed.
-func TestAnEmergencyGivesUpTwoGatesAndNoOther(t *testing.T) {
+func TestAnEmergencyGivesUpFourGatesAndNoOther(t *testing.T) {
 	t.Parallel()
 	for _, f := range faults {
 		for _, g := range All() {
@@ -32,7 +32,7 @@ func TestAnEmergencyGivesUpTwoGatesAndNoOther(t *testing.T) {
 				v := emergency(phaseOf[step])
 				f.breakIt(&v)
 				noticed := slices.ContainsFunc(All().Ask(step, v, ""), func(r Reason) bool { return r.Code == f.gate })
-				given := f.gate == relaxCanary || f.gate == relaxSeen
+				given := slices.Contains([]string{relaxCanary, relaxSeen, relaxVersions, "settled"}, f.gate)
 				if noticed == given {
 					t.Errorf("%s, %s: gate %s notices it: %v", step, f.name, f.gate, noticed)
 				}

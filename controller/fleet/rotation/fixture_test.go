@@ -98,6 +98,8 @@ type eager struct{}
 
 func (eager) Excuse(*state.Apply, string, []string) error { return nil }
 
+func (eager) Waive(*state.Apply, string, []string) error { return nil }
+
 func (eager) Holds(context.Context, state.Querier, string, string, string) (bool, error) {
 	return false, nil
 }

@@ -2,6 +2,7 @@ package rotation
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -175,8 +176,11 @@ func upGate(_ View, m Member) *Reason {
 		Remedy: "start it, or set it aside by name: `csm rotation set-aside`"}
 }
 
-func settledGate(_ View, m Member) *Reason {
+func settledGate(v View, m Member) *Reason {
 	if m.State == "normal" {
+		return nil
+	}
+	if m.isChangingRanges() && v.waives(relaxStreams) { // the gates of trust still check it
 		return nil
 	}
 	return &Reason{Message: "is " + m.State + " in the ring", Remedy: "wait until it is done"}
@@ -203,6 +207,19 @@ func oneVersionGate(v View, _ string) []Reason {
 			versions[m.Name] = m.Version
 		}
 	}
+	if !v.relaxes(relaxVersions) {
+		return reloadReasons(versions)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(versions)) { // each member must still be able to reload
+		if reasons := reloadReasons(map[string]string{name: versions[name]}); len(reasons) > 0 {
+			return reasons
+		}
+	}
+	return nil
+}
+
+func reloadReasons(versions map[string]string) []Reason {
 	if err := release.OneReload(versions); err != nil {
 		f := fault.From(err)
 		return []Reason{{Message: f.Message, Remedy: f.Remedy}}

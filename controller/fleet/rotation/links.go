@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // exceptLinks names the exception that accepts internode connections from before the new leaves.
@@ -134,7 +135,7 @@ func retryLinks(a *state.Apply, v View) error {
 func closeLinks(a *state.Apply, r row, v View, d Decision) error {
 	first, reason := d.Nodes[0], shortName(r.name)
 	if d.Stage == ring.PeerByPeer {
-		if _, err := fleet.RequestLinkCycle(a, first.Node, reason); err != nil {
+		if err := requestPeerByPeer(a, v, first.Node, reason); err != nil {
 			return err
 		}
 		return addEvent(a, r, fmt.Sprintf("%s ends its connections from before the swap, one peer after the other", first.Name))
@@ -149,6 +150,16 @@ func closeLinks(a *state.Apply, r row, v View, d Decision) error {
 		names = append(names, m.Name)
 	}
 	return addEvent(a, r, stageTitles[d.Stage]+": "+strings.Join(firstOf(names, 3), ", "))
+}
+
+// requestPeerByPeer asks a node to close all its old connections. Its agent waits for streams unless the request is urgent.
+func requestPeerByPeer(a *state.Apply, v View, node, reason string) error {
+	if v.Emergency && v.waives(relaxStreams) {
+		return fleet.OrderLinkStage(a, node, reason, ring.PeerByPeer, &agentv1.LinkOrders{Urgent: true})
+	}
+
+	_, err := fleet.RequestLinkCycle(a, node, reason)
+	return err
 }
 
 var stageTitles = map[ring.LinkStage]string{

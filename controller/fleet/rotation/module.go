@@ -16,6 +16,8 @@ type Waves interface {
 	Set(a *state.Apply, name, verb, reason string) error
 	// Excuse excludes members, by host ID and full node name. It does not change waves that have ended.
 	Excuse(a *state.Apply, name string, members []string) error
+	// Waive sets the waits that are given up. It does not change waves that have ended.
+	Waive(a *state.Apply, name string, waivers []string) error
 	// Holds reports whether waves are moving a store or will move it.
 	Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error)
 	// Status returns the state of the named waves.
@@ -45,6 +47,8 @@ type Wave struct {
 	PeersOnly bool
 	// Aside holds the host IDs and full node names of the excluded members.
 	Aside []string
+	// Waived holds the waits that are given up.
+	Waived []string
 }
 
 // The kinds of waves. waveRenew installs a newer leaf of the old CA as a marker (see Port.Marker). waveBack restores
@@ -63,7 +67,7 @@ type machine struct {
 	waves Waves
 }
 
-// Module returns the tables and commands of this package (schema numbers 570 to 579, 800, 1351 and 9861).
+// Module returns the tables and commands of this package (schema numbers 570 to 579, 800, 1351, 9861 and 10080).
 func Module(w Waves) state.Module { return machine{All(), w}.module() }
 
 // Guard returns the checks that fleet runs on each move: fleet.Module(rotation.Guard()).
@@ -81,6 +85,7 @@ func (m machine) module() state.Module {
 			{Number: schemaOwnSessions, Opens: "rotations that do not wait for the controllers' own CQL sessions"},
 			{Number: schemaRestartChoice, Opens: "rotations that leave old connections to a rolling restart"},
 			{Number: bundle.SchemaReplaced, Opens: "rotations that go on once an application uses its renewed bundle"},
+			{Number: schemaWaivers, Opens: "emergency rotations that wait neither for streams nor for an upgrade of Cassandra"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, m.applyStart)

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -39,17 +40,22 @@ func planObstacles(ctx context.Context, q state.Querier, now time.Time, p Rotati
 	return out, err
 }
 
-// explainWaves replaces the generic reason "waves" with the obstacle, if the waves wait for an operator.
-func explainWaves(ctx context.Context, q state.Querier, now time.Time, r *Rotation) error {
+// explainWaves replaces the generic reason "waves" with the obstacle, if the waves wait for an operator. It adds how to end the wait.
+func explainWaves(ctx context.Context, q state.Querier, now time.Time, v View, r *Rotation) error {
 	i := slices.IndexFunc(r.Reasons, func(x Reason) bool { return x.Code == "waves" })
 	if i < 0 || r.State != "running" || r.Rollout == "" {
 		return nil
 	}
 	waves, err := rollout.Explain(ctx, q, r.Rollout, now)
-	if err != nil || len(waves.Awaits) == 0 || waves.Awaits[0].Obstacle == "" {
+	if err != nil || len(waves.Awaits) == 0 {
 		return err
 	}
+
 	cause := waves.Awaits[0]
-	r.Reasons[i] = Reason{Code: "waves", Obstacle: cause.Obstacle, Message: cause.Message, Remedy: cause.Remedy}
+	if cause.Obstacle != "" {
+		r.Reasons[i] = Reason{Code: "waves", Obstacle: cause.Obstacle, Message: cause.Message, Remedy: cause.Remedy}
+	}
+	v.addWayOnOfWaves(&r.Reasons[i], cause)
+	r.Reasons[i].Remedy = health.Qualify(r.Cluster, r.Reasons[i].Remedy)
 	return nil
 }

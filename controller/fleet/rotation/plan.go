@@ -101,7 +101,11 @@ func (s *viewLoader) loadClusterFacts() (c clusterFacts, err error) {
 
 // buildPlan computes the plan from the state. draft is the row that starting it would insert.
 func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row, err error) {
-	relaxed, err := w.relaxedCodes()
+	hasWaivers, err := state.InForce(s.ctx, s.q, schemaWaivers)
+	if err != nil {
+		return p, draft, err
+	}
+	relaxed, err := w.relaxedCodes(hasWaivers)
 	if err != nil {
 		return p, draft, err
 	}

@@ -7,6 +7,7 @@
 package rotation
 
 import (
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -69,6 +70,9 @@ type View struct {
 	// ByRestart is true if an operator has chosen to end them by a rolling restart. MayChooseRestart is true once all
 	// controllers know that choice.
 	ByRestart, MayChooseRestart bool
+	// Waived holds the waivers that an operator has given. MayWaive is true once all controllers know them.
+	Waived   []string
+	MayWaive bool
 	// RackWidth is how many nodes of a rack may redial at once, and Racks counts the racks of all data centres. Both are set only
 	// where closing is planned or due.
 	RackWidth, Racks int
@@ -118,6 +122,11 @@ func (m Member) isGated() bool { return !m.Waiting && (m.Aside == "" || m.Up) }
 
 // isExcluded reports whether the member was set aside and is down.
 func (m Member) isExcluded() bool { return m.Aside != "" && !m.Up }
+
+// isChangingRanges reports whether the member joins, leaves or moves.
+func (m Member) isChangingRanges() bool {
+	return slices.Contains([]string{"joining", "leaving", "moving"}, m.State)
+}
 
 // Store is one pair of keystore and truststore of a member.
 type Store struct {

@@ -151,8 +151,12 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 		if err := s.planClosing(&p); err != nil {
 			return p, err
 		}
+		renewals, err := renewalReasons(ctx, q, w.Cluster)
+		if err != nil {
+			return p, err
+		}
 		obstacles, err := planObstacles(ctx, q, r.clock.Now(), p)
-		p.Holds = append(obstacles, p.Holds...)
+		p.Holds = slices.Concat(renewals, obstacles, p.Holds)
 		return p, err
 	})
 }
@@ -168,7 +172,8 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 	if err != nil {
 		return Rotation{}, err
 	}
-	if err := cmp.Or(r.checkRestartChoice(ctx, except), r.refuseEndlessTakeover(ctx, w), r.refuseLostCross(ctx, w)); err != nil {
+	if err := cmp.Or(r.checkRestartChoice(ctx, except), r.checkWaivers(ctx, except),
+		r.refuseEndlessTakeover(ctx, w), r.refuseLostCross(ctx, w)); err != nil {
 		return Rotation{}, err
 	}
 	if err := r.preparePeers(ctx, w, hex.EncodeToString(hash)); err != nil {
@@ -204,7 +209,7 @@ func (r *Rotations) propose(ctx context.Context, name, actor, reason string, c p
 
 // Control applies a verb: pause, resume or rollback. A resume stops waiting for the clients in except.
 func (r *Rotations) Control(ctx context.Context, name, verb, reason, actor string, except ...string) (Rotation, error) {
-	if err := r.checkRestartChoice(ctx, except); err != nil {
+	if err := cmp.Or(r.checkRestartChoice(ctx, except), r.checkWaivers(ctx, except)); err != nil {
 		return Rotation{}, err
 	}
 
@@ -415,7 +420,15 @@ func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Ro
 	}
 	out.Reasons = v.worded(x.cluster, append(endlessTakeoverReasons(v), out.Reasons...))
 	out.WayBack = v.worded(x.cluster, out.WayBack)
-	return out, explainWaves(ctx, q, r.clock.Now(), &out)
+
+	if d.Action == Begin {
+		renewals, err := renewalReasons(ctx, q, x.cluster)
+		if err != nil {
+			return out, err
+		}
+		out.Reasons = append(renewals, out.Reasons...)
+	}
+	return out, explainWaves(ctx, q, r.clock.Now(), v, &out)
 }
 
 func (m Member) toMemberState() MemberState {

@@ -32,7 +32,8 @@ func (v View) worded(cluster string, reasons []Reason) []Reason {
 		case "canary", "seen", "clients", "bundles", "bundle-trust":
 			v.wordClient(r)
 		case "one-at-a-time":
-			r.Remedy = "wait until it ends, or roll it back: `csm rotation rollback --reason ...`"
+			r.Remedy = "wait until it ends, or roll it back: `csm rotation rollback --reason ...`. " +
+				"`csm rotation explain` shows how to end its waits"
 		case "released":
 			r.Shown.Code = wording.Released
 		case "nothing-to-do":
@@ -54,6 +55,7 @@ func (v View) worded(cluster string, reasons []Reason) []Reason {
 			}
 		}
 	}
+	v.addWaysOn(out, members)
 	showLinkObstaclesFirst(out)
 	return rollout.Worded(cluster, out)
 }
@@ -209,7 +211,11 @@ func waiveCommand(phase phases.Phase, client string) string {
 	if phase == phases.Reissued {
 		return "csm rotation retire --except " + client + " --reason ..."
 	}
-	return "csm rotation resume --except " + client + " --reason ..."
+	return resumeCommand(client)
+}
+
+func resumeCommand(exception string) string {
+	return "csm rotation resume --except " + exception + " --reason ..."
 }
 
 // whyUnknown explains a node's incomplete list of clients.
@@ -263,6 +269,11 @@ func DescribeExceptions(names []string) (effects []string) {
 		case exceptLinks:
 			effects = append(effects, "internode connections that use previous certificates are not checked, and may fail when they reopen; "+
 				"an emergency then closes none after the retire")
+		case rollout.WaiveStreams:
+			effects = append(effects, "nodes change while members stream, join, leave or move: a failed change can end that operation, "+
+				"and so does an emergency when it closes old connections")
+		case rollout.WaiveHealth:
+			effects = append(effects, "nodes change although quorum reads fail or the ring's health is unknown: a failed change can cause an outage")
 		case ExceptClosing:
 			effects = append(effects, "CSM closes no internode connection: the retire waits for your rolling restart")
 		default:

@@ -113,6 +113,9 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	if v.MayChooseRestart, err = state.InForce(s.ctx, s.q, schemaRestartChoice); err != nil {
 		return v, err
 	}
+	if err := s.addWaivers(&v, named); err != nil {
+		return v, err
+	}
 	for i := range v.Members {
 		if m := &v.Members[i]; s.r.kind == Takeover && m.Node != "" && named[keepLeafException(*m)] {
 			m.Stores = markKeepOurs(m.Stores)

@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -32,10 +33,12 @@ func (r *Rotations) Watch(ctx context.Context) error {
 			commands = append(commands, more...)
 		}
 	}
-	for _, c := range commands {
-		if err == nil {
-			err = r.propose(ctx, c.of, "rotation watch", "", c.command)
-		}
+	if err != nil {
+		return err
+	}
+
+	for _, c := range commands { // a refusal in one cluster must not hold the others
+		err = cmp.Or(err, r.propose(ctx, c.of, "rotation watch", "", c.command))
 	}
 	return err
 }

@@ -19,7 +19,7 @@ var _ Waves = Rollouts{}
 func (Rollouts) Begin(a *state.Apply, w Wave) (string, error) {
 	s := rollout.DefaultSpec(w.Cluster, w.Kind)
 	s.Owner, s.Authority, s.Bake, s.Undo, s.Aside, s.Gradual = w.Owner, w.Authority, w.Bake, w.Undo, w.Aside, w.Gradual
-	s.PeersOnly = w.PeersOnly
+	s.PeersOnly, s.Waived = w.PeersOnly, w.Waived
 	if w.Width > 0 {
 		s.Width = w.Width
 	}
@@ -41,6 +41,11 @@ func (Rollouts) Set(a *state.Apply, name, verb, reason string) error {
 // Excuse tells a rollout which members are set aside.
 func (Rollouts) Excuse(a *state.Apply, name string, members []string) error {
 	return rollout.SetExcused(a, name, members)
+}
+
+// Waive tells a rollout which waits are given up.
+func (Rollouts) Waive(a *state.Apply, name string, waivers []string) error {
+	return rollout.SetWaived(a, name, waivers)
 }
 
 // Holds reports whether a rollout is moving a store or will move it.

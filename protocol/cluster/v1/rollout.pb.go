@@ -58,6 +58,8 @@ type RolloutSpec struct {
 	Aside []string `protobuf:"bytes,15,rep,name=aside,proto3" json:"aside,omitempty"`
 	// It begins with one node at a time: never more are on the move at once than it has proved, up to width.
 	Gradual bool `protobuf:"varint,16,opt,name=gradual,proto3" json:"gradual,omitempty"`
+	// Waits that its owner has given up: "streams" or "health".
+	Waived []string `protobuf:"bytes,17,rep,name=waived,proto3" json:"waived,omitempty"`
 	// Only the stores of internode ports with a peer CA move.
 	PeersOnly     bool `protobuf:"varint,230,opt,name=peers_only,json=peersOnly,proto3" json:"peers_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -204,6 +206,13 @@ func (x *RolloutSpec) GetGradual() bool {
 		return x.Gradual
 	}
 	return false
+}
+
+func (x *RolloutSpec) GetWaived() []string {
+	if x != nil {
+		return x.Waived
+	}
+	return nil
 }
 
 func (x *RolloutSpec) GetPeersOnly() bool {
@@ -422,7 +431,7 @@ var File_cluster_v1_rollout_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_rollout_proto_rawDesc = "" +
 	"\n" +
-	"\x18cluster/v1/rollout.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\xa1\x04\n" +
+	"\x18cluster/v1/rollout.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\xc3\x04\n" +
 	"\vRolloutSpec\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\acluster\x12\x1a\n" +
 	"\x04kind\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x04kind\x12\x1f\n" +
@@ -441,7 +450,8 @@ const file_cluster_v1_rollout_proto_rawDesc = "" +
 	"\x04undo\x18\x0e \x01(\bR\x04undo\x12 \n" +
 	"\x05aside\x18\x0f \x03(\tB\n" +
 	"\xea\xe0\x18\x06\b\x80\x04\x10\xd0\x0fR\x05aside\x12\x18\n" +
-	"\agradual\x18\x10 \x01(\bR\agradual\x12\x1e\n" +
+	"\agradual\x18\x10 \x01(\bR\agradual\x12 \n" +
+	"\x06waived\x18\x11 \x03(\tB\b\xea\xe0\x18\x04\b\x10\x10\bR\x06waived\x12\x1e\n" +
 	"\n" +
 	"peers_only\x18\xe6\x01 \x01(\bR\tpeersOnly\"d\n" +
 	"\fStartRollout\x12/\n" +

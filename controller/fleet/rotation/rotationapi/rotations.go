@@ -52,7 +52,7 @@ type RotationBody struct {
 	Peers     bool   `json:"peers,omitempty" doc:"in place of authority: replace only the CA of the internode ports"`
 	// Emergency is for a CA whose key may be compromised.
 	Emergency bool     `json:"emergency,omitempty" doc:"what the plan lists under relaxed is given up, and the old CA is withdrawn by itself"`
-	Keep      []string `json:"keep,omitempty" maxItems:"16" doc:"with emergency: what is not given up all the same" enum:"width,canary,seen,by-hand"`
+	Keep      []string `json:"keep,omitempty" maxItems:"16" doc:"with emergency: what is not given up all the same" enum:"width,canary,seen,by-hand,streams,one-version"`
 }
 
 func (b RotationBody) wanted(p fleetapi.TrustDomainPath) rotation.Wanted {

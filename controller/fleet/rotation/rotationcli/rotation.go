@@ -186,9 +186,9 @@ func rotationTo(a *cli.App, c *cobra.Command, q *rotationAsk) {
 	c.Flags().StringVar(&q.to, "to", "", "CA that signs the new certificates")
 	c.Flags().BoolVar(&q.emergency, "emergency", false,
 		"the old CA is compromised: skip the checks that the plan lists, and withdraw the CA without asking")
-	c.Flags().StringSliceVar(&q.keep, "keep", nil, "with --emergency: checks to keep (width, canary, seen, by-hand)")
+	c.Flags().StringSliceVar(&q.keep, "keep", nil, "with --emergency: checks to keep (width, canary, seen, by-hand, streams, one-version)")
 	_ = c.RegisterFlagCompletionFunc("keep",
-		cobra.FixedCompletions([]string{"width", "canary", "seen", "by-hand"}, cobra.ShellCompDirectiveNoFileComp))
+		cobra.FixedCompletions([]string{"width", "canary", "seen", "by-hand", "streams", "one-version"}, cobra.ShellCompDirectiveNoFileComp))
 	_ = c.RegisterFlagCompletionFunc("to", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return a.AuthorityNames(cmd), cobra.ShellCompDirectiveNoFileComp
 	})
@@ -428,7 +428,7 @@ func rotationVerb(a *cli.App, verb, summary, example string) *cobra.Command {
 	switch verb {
 	case "resume":
 		c.Long += " --except names clients that are not waited for any more; the reason holds for them."
-		c.Flags().StringSliceVar(&except, "except", nil, "clients to skip, as named in the reasons")
+		c.Flags().StringSliceVar(&except, "except", nil, "clients or waits to skip, as named in the reasons")
 	case "rollback":
 		c.Long += " A take-over goes back to the certificates that the agents kept: `csm rotation explain` says before what is in the way. --except leaf-NODE\n" +
 			"lets a node keep the certificate of ours, which all trust."
