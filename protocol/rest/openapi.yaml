@@ -17093,6 +17093,8 @@ components:
               - canary
               - seen
               - by-hand
+              - streams
+              - one-version
             type: string
           maxItems: 16
           type:
@@ -17300,6 +17302,8 @@ components:
               - canary
               - seen
               - by-hand
+              - streams
+              - one-version
             type: string
           maxItems: 16
           type:
