@@ -17099,6 +17099,8 @@ components:
               - canary
               - seen
               - by-hand
+              - streams
+              - one-version
             type: string
           maxItems: 16
           type:
@@ -17306,6 +17308,8 @@ components:
               - canary
               - seen
               - by-hand
+              - streams
+              - one-version
             type: string
           maxItems: 16
           type:
