@@ -72,26 +72,6 @@ func OrderLinkStage(a *state.Apply, node, reason string, stage ring.LinkStage, o
 	return err
 }
 
-// addPeerByPeerOrders completes ring.AddLinkRequest, which reads the orders of the other stages. Only an urgent request has any.
-func addPeerByPeerOrders(ctx context.Context, q state.Querier, t *agentv1.Target) error {
-	if t.Cycle == 0 || t.CycleOrders != nil {
-		return nil
-	}
-
-	var orders []byte
-	found, err := state.Found(q.QueryRowContext(ctx, `SELECT orders FROM link_orders WHERE node = ? AND generation = ?`, t.Node, t.Cycle).
-		Scan(&orders))
-	if err != nil {
-		return fmt.Errorf("read the orders of %s: %w", t.Node, err)
-	}
-	if !found {
-		return nil
-	}
-
-	t.CycleOrders = &agentv1.LinkOrders{}
-	return proto.Unmarshal(orders, t.CycleOrders)
-}
-
 func storeLinkRequest(a *state.Apply, n record.Node, reason string) (ring.LinkRequest, error) {
 	w := ring.LinkRequest{Generation: a.Index, Actor: a.Envelope.GetActor(), Reason: reason, Time: a.Now, Until: a.Now.Add(ring.CycleFor)}
 	if _, err := a.Exec(`INSERT INTO link_wishes (node, cluster, incarnation, generation, actor, reason, wished_ms, until_ms) VALUES (?,?,?,?,?,?,?,?)

@@ -89,9 +89,6 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		if err := ring.AddLinkRequest(ctx, q, t, f.clock.Now()); err != nil {
 			return nil, err
 		}
-		if err := addPeerByPeerOrders(ctx, q, t); err != nil {
-			return nil, err
-		}
 		if t.Look, err = ring.LastHealthRequest(ctx, q, cluster); err != nil {
 			return nil, err
 		}

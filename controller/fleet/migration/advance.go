@@ -30,7 +30,7 @@ func (r *run) advance(f facts) []Reason {
 		return nil
 	}
 
-	r.Asleep = false
+	r.Asleep, r.Awaited, r.AwaitedUntil = false, nil, 0
 	r.followMembership(f)
 	if f.judgesEachRestart && r.Back && !r.Turning && r.highestLevel(f, runningSettings) > r.Level+1 {
 		r.turnBack() // Kubernetes has gone on with a patch from before the rollback
@@ -45,9 +45,13 @@ func (r *run) advance(f facts) []Reason {
 		return append([]Reason{{Code: Halted, Message: "halted: " + r.Note, NeedsPerson: true,
 			Remedy: "correct the cause, then `csm migration resume --reason ...`; or `csm migration rollback --reason ...`"}}, busy...)
 	case len(busy) > 0 && r.freePlaces(f) <= 0:
+		r.awaitRestarts(f)
 		return busy
 	case r.passInProgress() && !r.mayLeaveBehind(f):
 		waits := r.restartNext(f)
+		if len(waits) == 0 {
+			r.awaitRestarts(f)
+		}
 		return append(waits, r.restartReasons(f)...)
 	}
 	return r.leavePass(f)

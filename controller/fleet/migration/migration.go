@@ -152,17 +152,13 @@ func (m Migrations) Watch(ctx context.Context) error {
 		return nil
 	}
 	due, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (due []string, err error) {
-		runs, err := readRuns(ctx, q, `end_ms = 0`)
+		runs, err := readBareRuns(ctx, q, `end_ms = 0`)
 		for _, r := range runs {
-			if r.Asleep && !rollout.IsInWindow(r.Spec.Windows, m.Clock.Now()) {
-				continue
-			}
-			f, err := readFacts(ctx, q, r.Spec, m.Clock.Now())
+			isDue, err := r.isDue(ctx, q, m.Clock.Now())
 			if err != nil {
 				return nil, err
 			}
-			before := r.encoded()
-			if r.advance(f); r.encoded() != before {
+			if isDue {
 				due = append(due, r.name)
 			}
 		}
@@ -174,6 +170,19 @@ func (m Migrations) Watch(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// isDue reports whether a run without its members can take a step.
+func (r *run) isDue(ctx context.Context, q state.Querier, now time.Time) (bool, error) {
+	if isIdle, err := r.isIdle(ctx, q, now); isIdle || err != nil {
+		return false, err
+	}
+	if err := r.readMembers(ctx, q); err != nil {
+		return false, err
+	}
+
+	f, err := readFacts(ctx, q, r.Spec, now)
+	return err == nil && r.changesBy(f), err
 }
 
 func errBlocked(by Reason) error {

@@ -15,8 +15,9 @@ import (
 type run struct {
 	name     string
 	revision uint64
-	// members are sorted by name.
+	// members are sorted by name. stored has them as the state does.
 	members []*member
+	stored  []member
 
 	Spec            Spec
 	Creator, Reason string
@@ -51,6 +52,9 @@ type run struct {
 	Watching     bool   `json:",omitempty"`
 	WitnessLook  uint64 `json:",omitempty"`
 	WitnessAsked int64  `json:",omitempty"`
+	// Awaited lists the restarting nodes while the run waits for nothing else. Their permissions end by AwaitedUntil.
+	Awaited      []string `json:",omitempty"`
+	AwaitedUntil int64    `json:",omitempty"`
 	// Asleep is true while the next restart waits for a window.
 	Asleep bool `json:",omitempty"`
 	// All nodes have listed their clients from Watched until Listed, with no gap longer than maxListingGap.

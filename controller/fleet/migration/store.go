@@ -3,11 +3,13 @@ package migration
 import (
 	"context"
 	"encoding/json"
-	"strings"
+	"fmt"
+	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // The columns run and member hold JSON. The table is not called migrations, because package state uses that name for
@@ -67,47 +69,75 @@ func toJSON(v any) string {
 	return string(data)
 }
 
-// encoded returns the stored form of a run and its members, for comparisons.
-func (r *run) encoded() string {
-	var b strings.Builder
-	b.WriteString(toJSON(r))
-	for _, m := range r.members {
-		b.WriteString(m.node + toJSON(m))
-	}
-	return b.String()
+// changesBy reports whether advance would change the run. It changes r, which must be a copy.
+func (r *run) changesBy(f facts) bool {
+	before := toJSON(r)
+	r.advance(f)
+	return toJSON(r) != before || !slices.EqualFunc(r.members, r.stored, func(a *member, b member) bool { return *a == b })
 }
 
 // readRuns reads the runs that match a condition, newest first.
 func readRuns(ctx context.Context, q state.Querier, where string, args ...any) ([]*run, error) {
+	runs, err := readBareRuns(ctx, q, where, args...)
+	for _, r := range runs {
+		if err == nil {
+			err = r.readMembers(ctx, q)
+		}
+	}
+	return runs, err
+}
+
+// readBareRuns is readRuns without their members.
+func readBareRuns(ctx context.Context, q state.Querier, where string, args ...any) ([]*run, error) {
 	if in, err := state.InForce(ctx, q, nodetarget.Since); !in {
 		return nil, err
 	}
-	runs, err := state.Collect(ctx, q, func(row state.Scanner) (*run, error) {
+	return state.Collect(ctx, q, func(row state.Scanner) (*run, error) {
 		r, data := &run{}, []byte(nil)
 		if err := row.Scan(&r.name, &data, &r.revision); err != nil {
 			return nil, err
 		}
 		return r, json.Unmarshal(data, r)
 	}, `SELECT name, run, revision FROM ring_migrations WHERE `+where+` ORDER BY started DESC`, args...)
-	for _, r := range runs {
-		if err == nil {
-			r.members, err = state.Collect(ctx, q, scanMember, `SELECT node, member FROM migration_members WHERE migration = ? ORDER BY node`, r.name)
+}
+
+// readMembers decodes each distinct row once, because most members of a large ring are equal.
+func (r *run) readMembers(ctx context.Context, q state.Querier) (err error) {
+	decoded := map[string]member{}
+
+	r.members, err = state.Collect(ctx, q, func(row state.Scanner) (*member, error) {
+		var node, data string
+		if err := row.Scan(&node, &data); err != nil {
+			return nil, err
 		}
+
+		m, isDecoded := decoded[data]
+		if !isDecoded {
+			if err := json.Unmarshal([]byte(data), &m); err != nil {
+				return nil, fmt.Errorf("decode the member %s: %w", node, err)
+			}
+			decoded[data] = m
+		}
+
+		m.node = node
+		return &m, nil
+	}, `SELECT node, member FROM migration_members WHERE migration = ? ORDER BY node`, r.name)
+
+	r.stored = r.copyMembers()
+	return err
+}
+
+func (r *run) copyMembers() []member {
+	members := make([]member, len(r.members))
+	for i, m := range r.members {
+		members[i] = *m
 	}
-	return runs, err
+	return members
 }
 
 // readHistory reads the runs of a cluster, newest first. It leaves out the ended ones of a deleted cluster of the same name.
 func readHistory(ctx context.Context, q state.Querier, cluster string) ([]*run, error) {
 	return readRuns(ctx, q, `cluster = ?1 AND (end_ms = 0 OR end_ms >= (SELECT created_ms FROM clusters WHERE name = ?1))`, cluster)
-}
-
-func scanMember(row state.Scanner) (*member, error) {
-	m, data := &member{}, []byte(nil)
-	if err := row.Scan(&m.node, &data); err != nil {
-		return nil, err
-	}
-	return m, json.Unmarshal(data, m)
 }
 
 func readRun(ctx context.Context, q state.Querier, name string) (*run, error) {
@@ -128,25 +158,29 @@ func (r *run) write(a *state.Apply) error {
 		a.Index); err != nil {
 		return err
 	}
-	stored, err := state.Collect(a.Context(), a.Querier(), state.Text,
-		`SELECT node FROM migration_members WHERE migration = ? ORDER BY node`, r.name)
-	for _, node := range stored {
-		if err == nil && r.member(node) == nil {
-			if _, err = a.Exec(`DELETE FROM migration_members WHERE migration = ? AND node = ?`, r.name, node); err == nil {
-				err = nodetarget.Write(a, node, nil)
-			}
+
+	stored, targets := map[string]member{}, map[string]*agentv1.MigrationTarget{}
+	for _, m := range r.stored {
+		if stored[m.node] = m; r.member(m.node) != nil {
+			continue
 		}
+		if _, err := a.Exec(`DELETE FROM migration_members WHERE migration = ? AND node = ?`, r.name, m.node); err != nil {
+			return err
+		}
+		targets[m.node] = nil
 	}
+
 	for _, m := range r.members {
-		if err != nil {
-			break
+		if targets[m.node] = r.targetOf(m); stored[m.node] == *m {
+			continue
 		}
-		if _, err = a.Exec(`INSERT INTO migration_members VALUES (?1, ?2, ?3)
-			ON CONFLICT DO UPDATE SET member = ?3 WHERE member <> ?3`, r.name, m.node, toJSON(m)); err == nil {
-			err = nodetarget.Write(a, m.node, r.targetOf(m))
+		if _, err := a.Exec(`INSERT OR REPLACE INTO migration_members VALUES (?, ?, ?)`, r.name, m.node, toJSON(m)); err != nil {
+			return err
 		}
 	}
-	return err
+
+	r.stored = r.copyMembers()
+	return nodetarget.Write(a, r.Spec.Cluster, targets)
 }
 
 // pruneOldest deletes the oldest migrations of a cluster, to make room for a new one.

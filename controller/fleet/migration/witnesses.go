@@ -1,10 +1,16 @@
 package migration
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // This file spares a large ring: all agents answer once in each pass and then watch, and each restart asks only a few.
@@ -168,4 +174,40 @@ func (r *run) withNeighbours(f facts, at int) []string {
 		}
 	}
 	return nodes
+}
+
+// awaitRestarts spares the leader a decision each second while the nodes of a large ring restart. Anything else that happens
+// meanwhile is judged before the next restart.
+func (r *run) awaitRestarts(f facts) {
+	if !f.restartsRacks || !r.asksWitnesses(f) {
+		return
+	}
+	for _, m := range r.restartingMembers(f) {
+		r.Awaited, r.AwaitedUntil = append(r.Awaited, m.node), max(r.AwaitedUntil, m.Until)
+	}
+}
+
+// isIdle reports whether a run without its members has nothing to decide.
+func (r *run) isIdle(ctx context.Context, q state.Querier, now time.Time) (bool, error) {
+	if r.Asleep {
+		return !rollout.IsInWindow(r.Spec.Windows, now), nil
+	}
+	if len(r.Awaited) == 0 {
+		return false, nil
+	}
+
+	nodes, err := move.Standings(ctx, q, r.Spec.Cluster, now)
+	if err != nil {
+		return false, fmt.Errorf("read the nodes of %s: %w", r.Spec.Cluster, err)
+	}
+
+	hasNews := func(node string) bool {
+		n := move.StandingOf(nodes, node)
+		if n == nil || !n.Connected {
+			return true
+		}
+		mayBegin := n.Migration.GetPhase() == agentv1.StepPhase_STEP_PHASE_READY && now.UnixMilli() < r.AwaitedUntil
+		return !mayBegin && n.Migration.GetPhase() != agentv1.StepPhase_STEP_PHASE_RESTARTING
+	}
+	return !slices.ContainsFunc(r.Awaited, hasNews), nil
 }

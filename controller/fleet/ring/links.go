@@ -203,14 +203,17 @@ func AddLinkRequest(ctx context.Context, q state.Querier, t *agentv1.Target, now
 	}
 
 	t.Cycle, t.CycleUntil = w.Generation, timestamppb.New(w.Until)
-	if w.Stage == PeerByPeer {
+
+	var orders []byte
+	found, err := state.Found(q.QueryRowContext(ctx, `SELECT orders FROM link_orders WHERE node = ? AND generation = ?`, t.Node, t.Cycle).
+		Scan(&orders))
+	if err != nil {
+		return fmt.Errorf("read the orders of %s: %w", t.Node, err)
+	}
+	if !found { // a request to close them peer by peer has orders only if it is urgent
 		return nil
 	}
 
-	var orders []byte
-	if err := q.QueryRowContext(ctx, `SELECT orders FROM link_orders WHERE node = ?`, t.Node).Scan(&orders); err != nil {
-		return fmt.Errorf("read the orders of %s: %w", t.Node, err)
-	}
 	t.CycleOrders = &agentv1.LinkOrders{}
 	return proto.Unmarshal(orders, t.CycleOrders)
 }

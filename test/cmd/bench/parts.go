@@ -16,7 +16,7 @@ type part struct {
 }
 
 // onRequest are the parts that run only when -only names them.
-var onRequest = []string{"start", "large-ring", "large-fleet", "storm", "upgrade", "ledger"}
+var onRequest = []string{"start", "large-ring", "securing", "large-fleet", "storm", "upgrade", "ledger"}
 
 func (b *bench) parts() []part {
 	return []part{
@@ -34,6 +34,7 @@ func (b *bench) parts() []part {
 		{"links", b.closingLinks},
 		{"large-ring", b.compareRings},
 		{"migration", b.migration},
+		{"securing", b.securing},
 		{"handshake", b.handshakes},
 		{"key-exchange", b.keyExchange},
 		{"gateway", b.gateway},

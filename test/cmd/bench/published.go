@@ -106,6 +106,15 @@ var published = map[string][]row{
 		{"Raft entries in a minute outside a migration's window", "Raft entries in a minute outside a migration's window"},
 		{"One report with 200 unchanged clients", "a report with unchanged clients"},
 	},
+	"securing": {
+		{"Restarts that follow one another, by rack", "securing by rack: restarts in a row"},
+		{"Restarts that follow one another, with whole racks", "securing whole racks: restarts in a row"},
+		{"The whole run by rack", "securing by rack: time"},
+		{"The whole run with whole racks", "securing whole racks: time"},
+		{"The controller's processor time by rack", "securing by rack: the controller's processor time"},
+		{"The controller's processor time with whole racks", "securing whole racks: the controller's processor time"},
+		{"Renew all nodes with the default pauses", "renewing all nodes at the widest safe width"},
+	},
 	"push": {
 		{"First push over SSH to 100 hosts", "push over SSH, until every agent is removed"},
 	},

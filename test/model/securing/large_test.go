@@ -100,6 +100,7 @@ func (w *world) secureBusyRing() time.Duration {
 		w.takeLargeTurn(func() error { return w.migrations.Watch(w.ctx) })
 		if w.turns%operatorEvery == 0 {
 			w.operate()
+			w.noteProgress()
 		}
 		if !hasFallen && isDue() {
 			hasFallen = true
@@ -115,6 +116,20 @@ func (w *world) secureBusyRing() time.Duration {
 		w.failf("the node that was down lacks %v", lacks)
 	}
 	return w.now().Sub(began)
+}
+
+// noteProgress shows with -v what the run waits for.
+func (w *world) noteProgress() {
+	if !testing.Verbose() {
+		return
+	}
+
+	codes := map[string]int{}
+	for _, x := range w.status.Awaits {
+		codes[x.Code]++
+	}
+	fmt.Printf("%s: %d restarts in %d rounds, %.1f s of the controller, waits %v\n", w.now().Format(time.TimeOnly), len(w.spans),
+		countRounds(w.spans), w.controllerTime.Seconds(), codes)
 }
 
 // takeLargeTurn lets the leader decide in each turn, as its loop does.

@@ -5,6 +5,9 @@ package nodetarget
 import (
 	"bytes"
 	"context"
+	"fmt"
+	"maps"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -27,7 +30,9 @@ func Read(ctx context.Context, q state.Querier, node string) (*agentv1.Migration
 	if in, err := state.InForce(ctx, q, Since); !in {
 		return nil, err
 	}
-	data, found, err := readEncoded(ctx, q, node)
+
+	var data []byte
+	found, err := state.Found(q.QueryRowContext(ctx, `SELECT target FROM migration_targets WHERE node = ?`, node).Scan(&data))
 	if !found {
 		return nil, err
 	}
@@ -35,17 +40,30 @@ func Read(ctx context.Context, q state.Querier, node string) (*agentv1.Migration
 	return t, proto.Unmarshal(data, t)
 }
 
-func readEncoded(ctx context.Context, q state.Querier, node string) (data []byte, found bool, err error) {
-	found, err = state.Found(q.QueryRowContext(ctx, `SELECT target FROM migration_targets WHERE node = ?`, node).Scan(&data))
-	return data, found, err
+// Write sets the targets of some nodes of a cluster, and deletes those that are nil. It wakes the streams of the nodes whose targets
+// have changed.
+func Write(a *state.Apply, cluster string, targets map[string]*agentv1.MigrationTarget) error {
+	stored := map[string][]byte{}
+	_, err := state.Collect(a.Context(), a.Querier(), func(row state.Scanner) (node string, err error) {
+		var data []byte
+		err = row.Scan(&node, &data)
+		stored[node] = data
+		return node, err
+	}, `SELECT node, target FROM migration_targets WHERE node > ?1 || '/' AND node < ?1 || '0'`, cluster) // '0' follows '/'
+	if err != nil {
+		return fmt.Errorf("read the targets of %s: %w", cluster, err)
+	}
+
+	for _, node := range slices.Sorted(maps.Keys(targets)) {
+		was, found := stored[node]
+		if err := writeOne(a, node, targets[node], was, found); err != nil {
+			return fmt.Errorf("write the target of %s: %w", node, err)
+		}
+	}
+	return nil
 }
 
-// Write sets a node's target, or deletes it if t is nil. It wakes the node's stream if the target has changed.
-func Write(a *state.Apply, node string, t *agentv1.MigrationTarget) error {
-	was, found, err := readEncoded(a.Context(), a.Querier(), node)
-	if err != nil {
-		return err
-	}
+func writeOne(a *state.Apply, node string, t *agentv1.MigrationTarget, was []byte, found bool) error {
 	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(t)
 	switch {
 	case err != nil || found == (t != nil) && bytes.Equal(was, data):
