@@ -91,3 +91,19 @@ func TestSchemaVersionsAreReadFromDescribeCluster(t *testing.T) {
 		t.Error("output without members: got no error, want one")
 	}
 }
+
+func TestANodeIsASeedIfItsOwnListNamesIt(t *testing.T) {
+	const simple = "SimpleSeedProvider"
+
+	for yaml, want := range map[string]bool{
+		"listen_address: 10.0.0.7\n" + seeds(simple, "10.0.0.1, 10.0.0.7:7000"):               true,
+		"listen_address: db7\n" + seeds(simple, "db1,DB7"):                                    true,
+		"listen_address: 10.0.0.7\n" + seeds(simple, "10.0.0.70"):                             false,
+		"listen_address: 10.0.0.7\nbroadcast_address: 10.1.0.7\n" + seeds(simple, "10.1.0.7"): true,
+		"listen_address: 10.0.0.7\n" + seeds("io.Other", "10.0.0.7"):                          false,
+	} {
+		if got := parseWithNames(t, yaml).IsSeed(); got != want {
+			t.Errorf("%q: got %t, want %t", yaml, got, want)
+		}
+	}
+}

@@ -7,6 +7,10 @@ const (
 	migrationCanary   = "controller/fleet/migration/canary/canary.go"
 	migrationChoice   = "controller/fleet/migration/choice.go"
 	migrationClients  = "controller/fleet/migration/clientgates.go"
+	migrationDown     = "controller/fleet/migration/downnodes.go"
+	migrationFailed   = "controller/fleet/migration/failedlogins.go"
+	migrationHints    = "controller/fleet/migration/hints.go"
+	migrationRacks    = "controller/fleet/migration/racks.go"
 	migrationFinish   = "controller/fleet/migration/finish.go"
 	migrationGates    = "controller/fleet/migration/gates.go"
 	migrationHealth   = "controller/fleet/migration/health.go"
@@ -57,6 +61,8 @@ var migrationMutants = []mutant{
 	openAt(migrationRing, "unhealthyRing() []Reason", "beforePatch"),
 	openAt(migrationRepairs, "runningRepairs() []Reason", "beforeRestart"),
 	openAt(migrationRepairs, "runningRepairs() []Reason", "beforePatch"),
+	openAt(migrationHints, "pendingHints() []Reason", "beforeRestart"),
+	openAt(migrationFailed, "wrongPasswords() (out []Reason)", "beforeEdit"),
 	openAt(migrationLinks, "failedHandshakes() (out []Reason)", "beforePass"),
 	openAt(migrationLinks, "plaintextLinks() (out []Reason)", "beforePass"),
 	openAt(migrationLinks, "plaintextLinks() (out []Reason)", "beforeRestart"),
@@ -107,7 +113,7 @@ var migrationMutants = []mutant{
 	neverTrue(migrationWatch, "!n.Connected"),
 	neverTrue(migrationWatch, "r.Asked-r.Listed > maxListingGap.Milliseconds()"),
 	neverTrue(migrationWatch, "s.Listed-s.Watched < w.period.Milliseconds()"),
-	neverTrue(migrationWatch, "len(blindNodes(s.facts, w.withTLS)) > 0"),
+	neverTrue(migrationWatch, "len(s.neededBlindNodes()) > 0"),
 	neverTrue(migrationCanaries, "w.hasCanary || len(d.Open) == 1"),
 	neverTrue(migrationWatch, "!s.hasSeenAllRoles(s.facts)"),
 	neverTrue(migrationWatch, "s.impactOnClients(s.members, s.from, s.to) == (clientImpact{})"),
@@ -116,9 +122,22 @@ var migrationMutants = []mutant{
 	neverTrue(migrationCanary, "s.Last.Before(since)"),
 	neverFalse(migrationCanary, "slices.Contains(d.Canaries, s.Node)"),
 	neverFalse(migrationHealth, "f.now.Sub(time.UnixMilli(r.Asked)) < healthValidFor"),
-	neverTrue(migrationWitness, "!f.allAnswered(r.Look) || !r.coversRestart(f, next)"),
-	neverTrue(migrationWitness, "!r.witnessesAnswered(f)"),
-	{migrationWitness, "holdsSince(f, next, r.Look, r.WitnessLook)", "holdsSince(f, next, r.WitnessLook)"},
+	neverTrue(migrationWitness, "!s.allAnswered(s.Look) || !s.hasAskedWitnesses()"),
+	neverTrue(migrationWitness, "!s.witnessesAnswered(s.facts)"),
+	{migrationWitness, "[]uint64{s.Look, s.WitnessLook}", "[]uint64{s.WitnessLook}"},
+
+	// Racks, and nodes that are down.
+	neverFalse(migrationRacks, "!(f.hasWeakAuth() && r.usesLogins(r.previousLevel(), r.Level))"),
+	neverFalse(migrationRacks, "seeds == 0 || left > 0 || isAlone"),
+	neverTrue(migrationRacks, "len(next) >= places"),
+	neverTrue(migrationRestarts, "single != nil && r.hasPermit()"),
+	neverFalse(migrationDown, "a.Rack == b.Rack"),
+	neverFalse(migrationDown, "f.placement.KnowsThin"),
+	neverFalse(migrationDown, `f.placement.Thin == ""`),
+	neverTrue(migrationDown, "isSecond && !(f.shareRack(other, missing) && r.areRacksSafe(f))"),
+	neverTrue(migrationDown, "isRecent && isServing(f.node(node))"),
+	neverFalse(migrationDown, "f.isDown(m.node) && isPrepared"),
+	neverFalse(migrationDown, "isCanary(m) || !isCanary(down)"),
 
 	// One restart at a time, and none after a failure.
 	neverTrue(migrationAdvance, "len(busy) > 0"),
@@ -132,13 +151,12 @@ var migrationMutants = []mutant{
 	neverTrue(migrationAdvance, "r.rolesDue()"),
 	neverTrue(migrationAdvance, "r.highestLevel(f, runningSettings) > r.Level+1"),
 	neverFalse(migrationRun, "r.State == Running && !r.Turning"),
-	neverFalse(migrationRestarts, "len(next) < f.width"),
-	neverFalse(migrationRestarts, "isTried && isHarmless"),
+	neverFalse(migrationRestarts, "isTried && (isHarmless || s.mayPrepareDown(m))"),
 	neverFalse(migrationRestarts, "s.impact == clientImpact{}"),
 	neverFalse(migrationRestarts, "!s.restrictsAccess()"),
 	neverTrue(migrationMembers, "r.Secure.Alone && len(r.members) > 1"),
 	{migrationMembers, "r.placeStages(f)", ""},
-	neverFalse(migrationMembers, "len(f.withoutAgent)+len(f.rolloutGates) == 0"),
+	neverFalse(migrationMembers, "len(f.withoutAgent) == 0 && !slices.ContainsFunc(f.rolloutGates, unsettles)"),
 
 	// "Done" is true.
 	{migrationFinish, "waits := f.withoutAgent", "waits := f.withoutAgent[:0]"},

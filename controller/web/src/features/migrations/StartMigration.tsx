@@ -25,7 +25,7 @@ const windowsField: Field = {
 
 const paceField: Field = {
   key: 'pace',
-  label: 'Restart',
+  label: 'Pace',
   choices: {
     single: 'One node at a time',
     'by-rack': 'Up to 16 nodes of a rack at a time',

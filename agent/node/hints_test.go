@@ -1,0 +1,34 @@
+package node
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+)
+
+func TestAnUnaskedCheckReportsOnlyThatHintsWereDelivered(t *testing.T) {
+	inst := &cassandra.Instance{HintsDir: t.TempDir()}
+	write := func(host string) string {
+		path := filepath.Join(inst.HintsDir, host+"-1111-4111-8111-111111111111-1700000000000-2.hints")
+		if err := os.WriteFile(path, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+
+	first := write("11111111")
+	answer := readHints(inst, nil)
+	write("22222222")
+	if got := len(readHints(inst, answer).HostIds); got != 1 {
+		t.Errorf("after a new hint: got %d hosts, want the one of the answer", got)
+	}
+
+	if err := os.Remove(first); err != nil {
+		t.Fatal(err)
+	}
+	if got := len(readHints(inst, answer).HostIds); got != 0 {
+		t.Errorf("after the delivery: got %d hosts, want none", got)
+	}
+}
