@@ -339,7 +339,7 @@ type Gate struct{}
 // MayMove lets nodes write and prove the stores of the first pass in parallel. The ring does not depend on these stores
 // yet. Proving them one at a time would need a restart between any two.
 func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
-	runs, err := readRuns(a.Context(), a.Querier(), `cluster = ? AND end_ms = 0`, m.Cluster)
+	runs, err := readBareRuns(a.Context(), a.Querier(), `cluster = ? AND end_ms = 0`, m.Cluster)
 	if err != nil || len(runs) == 0 || runs[0].Level > tlschange.Accept && (runs[0].Secure == nil || !runs[0].Secure.Stepwise) {
 		return false, err
 	}

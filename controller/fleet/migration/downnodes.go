@@ -18,12 +18,21 @@ const (
 
 // noteMissing fills f.missing from the rollouts' gates. It leaves out pods, because Kubernetes stops at one that is not ready.
 func (f *facts) noteMissing() {
-	f.missing = map[string]string{}
+	f.missing, f.missingByRack = map[string]string{}, map[string]map[string]int{}
+	if !f.restartsRacks {
+		return
+	}
+
 	for _, x := range f.rolloutGates {
-		isHost := f.node(x.Node) != nil && !f.isPod(x.Node)
-		if f.restartsRacks && isHost && (x.Code == memberDown || x.Code == agentAway) {
-			f.missing[x.Node] = x.Code
+		n := f.node(x.Node)
+		if n == nil || f.isPod(x.Node) || x.Code != memberDown && x.Code != agentAway {
+			continue
 		}
+
+		if f.missing[x.Node] = x.Code; f.missingByRack[n.Datacenter] == nil {
+			f.missingByRack[n.Datacenter] = map[string]int{}
+		}
+		f.missingByRack[n.Datacenter][n.Rack]++
 	}
 }
 
@@ -55,13 +64,10 @@ func (r *run) sparesQuorum(f facts, restarting, missing string) bool {
 	}
 
 	// QUORUM counts the replicas of all data centres, so each may lack only one.
-	for other := range f.missing {
-		isSecond := other != missing && f.node(other).Datacenter == b.Datacenter
-		if isSecond && !(f.shareRack(other, missing) && r.areRacksSafe(f)) {
-			return false
-		}
+	if racks := f.missingByRack[b.Datacenter]; len(racks) > 1 || racks[b.Rack] > 1 && !r.areRacksSafe(f) {
+		return false
 	}
-	isAuthThin := f.isAuthScattered && r.usesLogins(r.previousLevel(), r.Level)
+	isAuthThin := f.isAuthScattered && r.usesLogins(f, r.Level)
 	return f.placement.KnowsThin && f.placement.Thin == "" && !isAuthThin
 }
 

@@ -132,7 +132,7 @@ func (r *run) waitsForReplicas(f facts, pass int) bool {
 	isReplicatedFirst := r.Secure != nil && r.Secure.runs(StageReplication) && !r.anyDiffers(from, from, func(a, _ settings) bool {
 		return !a.Client.AcceptsTLS()
 	})
-	return f.hasWeakAuth() && !isReplicatedFirst && r.usesLogins(from, pass)
+	return f.hasWeakAuth() && !isReplicatedFirst && r.usesLogins(f, pass)
 }
 
 // countRounds foresees fillPlaces for one pass, if all restarts take the same time. Canaries and pods restart singly.
@@ -159,7 +159,7 @@ func (r *run) countRounds(f facts, pass int, pending []*member, width int) (roun
 
 	for _, name := range slices.Sorted(maps.Keys(sizes)) {
 		for left := sizes[name]; left > 0; rounds++ {
-			together := min(width, restarted+1, left)
+			together := min(widen(width, restarted), left)
 			left, restarted = left-together, restarted+together
 		}
 	}

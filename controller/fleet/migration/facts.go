@@ -30,7 +30,8 @@ type facts struct {
 	// it is higher than any real index.
 	index uint64
 	// nodes are the nodes with an agent, sorted by name.
-	nodes []move.Standing
+	nodes  []move.Standing
+	byName map[string]*move.Standing
 	// withoutAgent has a reason for each ring member without an agent, and window one if no window is open. rolloutGates has
 	// those of the other gates that migrations share with rollouts.
 	withoutAgent, window, rolloutGates []Reason
@@ -46,10 +47,11 @@ type facts struct {
 	width     int
 	whyNarrow string
 	placement ring.Placement
-	// isAuthScattered is true if system_auth has several replicas that ignore racks.
-	isAuthScattered bool
-	// missing has the code of each host that may not serve its replicas.
-	missing map[string]string
+	// isAuthScattered is true if system_auth has several replicas that ignore racks, and hasLogins if a node reads it.
+	isAuthScattered, hasLogins bool
+	// missing has the code of each host that may not serve its replicas. missingByRack counts them by data centre and rack.
+	missing       map[string]string
+	missingByRack map[string]map[string]int
 	// datacenterSizes has the size of each node's data centre. stopped counts, by its name, the nodes that do not run there.
 	datacenterSizes, stopped map[string]int
 	// cluster has the protections that the nodes show. required are those that it must keep, with the values of model.
@@ -80,6 +82,10 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 		return f, err
 	}
 	f.nodes = slices.DeleteFunc(f.nodes, func(n move.Standing) bool { return n.Incarnation == 0 || n.Agent == record.Revoked })
+	f.byName = make(map[string]*move.Standing, len(f.nodes))
+	for i := range f.nodes {
+		f.byName[f.nodes[i].Node] = &f.nodes[i]
+	}
 	f.datacenterSizes = protection.DatacenterSizes(f.nodes)
 	f.hideAuthReads()
 
@@ -167,7 +173,7 @@ func storesOutOfUse(n move.Standing) bool {
 	return !usesBothStores || awaitsPeerStores
 }
 
-func (f facts) node(name string) *move.Standing { return move.StandingOf(f.nodes, name) }
+func (f facts) node(name string) *move.Standing { return f.byName[name] }
 
 // describePeer formats an address for a message, with the name of its node if it belongs to a member.
 func (f facts) describePeer(address string) string {

@@ -1,18 +1,21 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// With Spec.ByRack, several nodes of one rack restart at once. Each pass begins with one node, and each node that is back adds a place.
+// With Spec.ByRack, several nodes of one rack restart at once. Each pass begins with one node, and each node that is back adds places.
 
 const (
 	authKeyspace = "system_auth"
@@ -43,6 +46,11 @@ func (f *facts) readPlacement(ctx context.Context, q state.Querier, cluster stri
 		return fmt.Errorf("read the placement of %s: %w", cluster, err)
 	}
 
+	f.hasLogins = slices.ContainsFunc(f.nodes, func(n move.Standing) bool {
+		s := cmp.Or(runningSettings(&n), fileSettings(&n))
+		return s != nil && s.HasLogins()
+	})
+
 	others := f.placement
 	if f.restartsRacks {
 		f.isAuthScattered = slices.Contains(others.Scattered, authKeyspace)
@@ -60,17 +68,14 @@ func (f facts) hasWeakAuth() bool {
 	return f.isAuthScattered || slices.Contains(f.health.SingleReplica, authKeyspace)
 }
 
-// usesLogins reports whether a member asks for logins at either level.
-func (r *run) usesLogins(from, to int) bool {
-	if r.Spec.Goal == Restart {
-		return slices.ContainsFunc(r.members, func(m *member) bool { return m.Origin.HasLogins() })
-	}
-	return r.anyDiffers(from, to, func(a, b settings) bool { return a.HasLogins() || b.HasLogins() })
+// usesLogins reports whether a node may ask for logins during a pass.
+func (r *run) usesLogins(f facts, pass int) bool {
+	return f.hasLogins || r.Secure != nil && r.Secure.runs(StageLogins) && pass >= tlschange.Require
 }
 
 // areRacksSafe reports whether no client needs two nodes of one rack during the current pass.
 func (r *run) areRacksSafe(f facts) bool {
-	return f.width > 1 && !(f.hasWeakAuth() && r.usesLogins(r.previousLevel(), r.Level))
+	return f.width > 1 && !(f.hasWeakAuth() && r.usesLogins(f, r.Level))
 }
 
 // widthOf returns the most nodes that a Spec lets restart at once where racks are safe.
@@ -113,11 +118,19 @@ func (r *run) changesRack(f facts, next []*member) bool {
 	return f.restartsRacks && r.Spec.ByRack && f.node(r.Last) != nil && !f.shareRack(next[0].node, r.Last)
 }
 
+// widen returns the places that a pass has after some restarts. They double with each round, and quadruple towards a whole rack.
+func widen(width, restarted int) int {
+	if width == wholeRack {
+		return 3*restarted + 1
+	}
+	return min(width, restarted+1)
+}
+
 // freePlaces returns how many more nodes may restart now.
 func (r *run) freePlaces(f facts) int {
 	restarting, width := r.restartingMembers(f), 1
 	if r.goesByRack(f) && r.passInProgress() {
-		width = min(f.widthOf(r.Spec), r.countRestarted()+1)
+		width = widen(f.widthOf(r.Spec), r.countRestarted())
 	}
 
 	for _, m := range restarting {

@@ -48,7 +48,7 @@ func TestRestartsWidenFromOneNodeAsThePlanForesees(t *testing.T) {
 		batches, times string
 	}{
 		{false, "1 2 4 8 16 16 1 1 1", "about 18m, if a restart takes 2m; about 100m one node at a time"},
-		{true, "1 2 4 8 16 17 1 1", "about 16m, if a restart takes 2m; about 100m one node at a time"},
+		{true, "1 4 16 27 1 1", "about 12m, if a restart takes 2m; about 100m one node at a time"},
 	} {
 		t.Run(fmt.Sprint("whole racks: ", c.wholeRacks), func(t *testing.T) {
 			t.Parallel()

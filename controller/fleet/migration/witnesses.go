@@ -119,10 +119,15 @@ func (s step) refreshForRestart(reasons []Reason) []Reason {
 		r.refreshHealth(f, reasons)
 	case slices.ContainsFunc(reasons, s.isOldOutage) && f.now.Sub(time.UnixMilli(r.Asked)) >= f.healthInterval():
 		r.requestHealth(f)
-	case !s.hasAskedWitnesses(), r.isRequestDue(f, reasons, r.WitnessAsked, ring.HealthRequestInterval, r.witnessesAnswered(f)):
+	case !s.hasAskedWitnesses(), r.isRequestDue(f, s.unwatched(reasons), r.WitnessAsked, ring.HealthRequestInterval, r.witnessesAnswered(f)):
 		s.askWitnesses()
 	}
 	return reasons
+}
+
+// unwatched leaves out the waits whose end the agents report unasked.
+func (s step) unwatched(reasons []Reason) []Reason {
+	return slices.DeleteFunc(slices.Clone(reasons), func(x Reason) bool { return s.restartsRacks && (isRepairWait(x) || isHintWait(x)) })
 }
 
 // isOldOutage reports whether a reason is about a node that runs again after an outage. The whole ring may still list it as down.

@@ -131,6 +131,16 @@ func membersHealth(ctx context.Context, q state.Querier, cluster string, all map
 		return nil, err
 	}
 	members, tell := membersOf(views, enrolled), indexWitnesses(views, all)
+	if len(tell.groups) > manyViews {
+		isUpgraded, err := state.InForce(ctx, q, SchemaRepairs) // Apply may store the words of a witness
+		if err != nil {
+			return nil, err
+		}
+		if isUpgraded {
+			tell.mergeViews()
+		}
+	}
+
 	for i := range members {
 		m := &members[i]
 		m.Witnesses = tell.witnessesOf(*m)
@@ -159,7 +169,7 @@ func membersOf(views []View, enrolled []string) []MemberHealth {
 			byID[v.hostID] = m
 		}
 	}
-	for _, s := range groupViews(views) {
+	for _, s := range groupViews(views).rosters() {
 		for _, x := range s.members {
 			m := byID[x.HostID]
 			if m == nil {
@@ -186,6 +196,9 @@ func membersOf(views []View, enrolled []string) []MemberHealth {
 // two. Without a limit, a ring of 1,000 nodes would have a million entries.
 const maxHealthyWitnesses = 6
 
+// With more than manyViews, that limit applies to all views together.
+const manyViews = 4
+
 // witnessIndex finds the witnesses of a member. Its cost per member depends on the reports about that member, not on
 // the ring's size.
 type witnessIndex struct {
@@ -198,6 +211,9 @@ type witnessIndex struct {
 	newest [][]string
 	// probed holds the range probes, by the member's host ID and then by the probing node.
 	probed map[string]map[string]*agentv1.RangeProbe
+	// isWell is nil until mergeViews has set it and newestOfAll.
+	isWell      func(hostID string) bool
+	newestOfAll []string
 }
 
 func indexWitnesses(views []View, all map[string]healthReport) witnessIndex {
@@ -223,13 +239,27 @@ func indexWitnesses(views []View, all map[string]healthReport) witnessIndex {
 			t.groupOf[n] = i
 		}
 		newest := slices.Clone(s.nodes)
-		slices.SortStableFunc(newest, func(a, b string) int {
-			x, y := t.reportOf(a), t.reportOf(b)
-			return cmp.Or(cmp.Compare(y.look, x.look), y.seen.Compare(x.seen))
-		})
+		slices.SortStableFunc(newest, t.compareReports)
 		t.newest = append(t.newest, newest)
 	}
 	return t
+}
+
+// compareReports sorts nodes by their reports, most recent first.
+func (t witnessIndex) compareReports(a, b string) int {
+	x, y := t.reportOf(a), t.reportOf(b)
+	return cmp.Or(cmp.Compare(y.look, x.look), y.seen.Compare(x.seen))
+}
+
+// mergeViews lets the members on which all views agree share their witnesses.
+func (t *witnessIndex) mergeViews() {
+	for _, nodes := range t.newest {
+		t.newestOfAll = append(t.newestOfAll, nodes[:min(len(nodes), maxHealthyWitnesses)]...)
+	}
+	slices.SortStableFunc(t.newestOfAll, t.compareReports)
+
+	t.newestOfAll = slices.Clip(t.newestOfAll[:min(len(t.newestOfAll), maxHealthyWitnesses)])
+	t.isWell, _ = t.groups.agreement()
 }
 
 func (t witnessIndex) reportOf(node string) healthReport {
@@ -241,14 +271,20 @@ func (t witnessIndex) reportOf(node string) healthReport {
 
 // witnessesOf returns the witnesses of a member. It is pure.
 func (t witnessIndex) witnessesOf(m MemberHealth) (out []Witness) {
-	for i, s := range t.groups {
+	groups, newest := t.groups, t.newest
+	isMerged := t.isWell != nil && t.isWell(m.HostID)
+	if isMerged {
+		groups, newest = groups[:1], [][]string{t.newestOfAll}
+	}
+
+	for i, s := range groups {
 		x, sees := s.byID[m.HostID]
 		sees = sees && m.HostID != ""
-		names := t.newest[i]
+		names := newest[i]
 		if sees && x.Up && x.state == agentv1.RingState_RING_STATE_NORMAL {
 			names = slices.Clip(names[:min(len(names), maxHealthyWitnesses)])
 			for node := range t.probed[m.HostID] {
-				if t.groupOf[node] == i && !slices.Contains(names, node) {
+				if (isMerged || t.groupOf[node] == i) && !slices.Contains(names, node) {
 					names = append(names, node)
 				}
 			}

@@ -159,6 +159,8 @@ func ringFrom(views []View, known []enrolledNode) Membership {
 	sights := groupViews(views)
 	for _, s := range sights {
 		r.Witnesses = append(r.Witnesses, s.nodes...)
+	}
+	for _, s := range sights.rosters() {
 		for _, m := range s.members {
 			seen[m.HostID] = m.Address
 		}
@@ -179,8 +181,14 @@ func ringFrom(views []View, known []enrolledNode) Membership {
 	for _, e := range known {
 		byID[e.hostID] = append(byID[e.hostID], e)
 	}
+	isWell, _ := sights.agreement()
 	for _, id := range slices.Sorted(maps.Keys(seen)) {
-		m, doubts := memberFrom(Member{HostID: id, Address: seen[id].String()}, len(seen), sights, byID[id])
+		deciding := sights
+		if isWell(id) { // two views have a node besides the member, and the others say the same
+			deciding = sights[:min(len(sights), 2)]
+		}
+
+		m, doubts := memberFrom(Member{HostID: id, Address: seen[id].String()}, len(seen), deciding, byID[id])
 		r.Members = append(r.Members, m)
 		r.Doubts = append(r.Doubts, doubts...)
 	}

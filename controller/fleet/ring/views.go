@@ -67,19 +67,58 @@ type View struct {
 type sharedView struct {
 	members []Peer
 	byID    map[string]Peer
+	// roster is the hash of the members' host IDs and addresses. unwell has the host IDs of those that are not up and normal.
+	roster [sha256.Size]byte
+	unwell []string
 }
 
 func newSharedView(members []Peer) *sharedView {
-	s := &sharedView{members, make(map[string]Peer, len(members))}
+	s, roster := &sharedView{members: members, byID: make(map[string]Peer, len(members))}, []byte(nil)
 	for _, m := range members {
 		s.byID[m.HostID] = m
+		roster = append(m.Address.AppendTo(append(roster, m.HostID...)), 0)
+		if !m.Up || m.state != agentv1.RingState_RING_STATE_NORMAL {
+			s.unwell = append(s.unwell, m.HostID)
+		}
 	}
+
+	s.roster = sha256.Sum256(roster)
 	return s
 }
 
-// viewGroups lists the distinct views that count, each with the nodes that share it. Even a ring of 1,000 nodes has
-// only one or two, so work per view is cheap.
+// viewGroups lists the distinct views that count, each with the nodes that share it. A ring at rest has one or two. While a rack
+// restarts, each of its nodes may have its own.
 type viewGroups []*viewGroup
+
+// agreement returns a function that reports whether all views list a member as up and normal. If the views differ in their
+// members, isUniform is false, and so is each answer.
+func (all viewGroups) agreement() (isWell func(hostID string) bool, isUniform bool) {
+	unwell := map[string]bool{}
+	for _, s := range all {
+		if s.roster != all[0].roster {
+			return func(string) bool { return false }, false
+		}
+		for _, id := range s.unwell {
+			unwell[id] = true
+		}
+	}
+
+	return func(id string) bool {
+		if len(all) == 0 || id == "" || unwell[id] {
+			return false
+		}
+		_, isListed := all[0].byID[id]
+		return isListed
+	}, true
+}
+
+// rosters returns views that together list every member, in their order.
+func (all viewGroups) rosters() viewGroups {
+	if _, isUniform := all.agreement(); isUniform {
+		return all[:min(len(all), 1)]
+	}
+	return all
+}
 
 type viewGroup struct {
 	*sharedView
@@ -238,7 +277,8 @@ type decodedView struct {
 }
 
 // decodedViews holds recent views by their hash, because all nodes of a ring report the same one. An entry cannot be outdated.
-var decodedViews, _ = lru.New(64) // fails only for a size below one
+// It has room for the views of a large rack that restarts.
+var decodedViews, _ = lru.New(192) // fails only for a size below one
 
 // readView returns nil if the state lacks the view.
 func readView(ctx context.Context, q state.Querier, x viewRow) (*decodedView, error) {

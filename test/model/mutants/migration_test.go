@@ -127,14 +127,14 @@ var migrationMutants = []mutant{
 	{migrationWitness, "[]uint64{s.Look, s.WitnessLook}", "[]uint64{s.WitnessLook}"},
 
 	// Racks, and nodes that are down.
-	neverFalse(migrationRacks, "!(f.hasWeakAuth() && r.usesLogins(r.previousLevel(), r.Level))"),
+	neverFalse(migrationRacks, "!(f.hasWeakAuth() && r.usesLogins(f, r.Level))"),
 	neverFalse(migrationRacks, "seeds == 0 || left > 0 || isAlone"),
 	neverTrue(migrationRacks, "len(next) >= places"),
 	neverTrue(migrationRestarts, "single != nil && r.hasPermit()"),
 	neverFalse(migrationDown, "a.Rack == b.Rack"),
 	neverFalse(migrationDown, "f.placement.KnowsThin"),
 	neverFalse(migrationDown, `f.placement.Thin == ""`),
-	neverTrue(migrationDown, "isSecond && !(f.shareRack(other, missing) && r.areRacksSafe(f))"),
+	neverTrue(migrationDown, "len(racks) > 1 || racks[b.Rack] > 1 && !r.areRacksSafe(f)"),
 	neverTrue(migrationDown, "isRecent && isServing(f.node(node))"),
 	neverFalse(migrationDown, "f.isDown(m.node) && isPrepared"),
 	neverFalse(migrationDown, "isCanary(m) || !isCanary(down)"),

@@ -13,7 +13,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -51,7 +53,7 @@ func (w *world) report(h *host) {
 	w.updateHealth(h)
 
 	inst := instanceFacts(h)
-	inst.Ring, inst.Health, inst.Clients = a.health.ring, a.health.facts, a.health.clients
+	inst.Health, inst.Clients = a.health.facts, a.health.clients
 	inst.Migration = a.runner.Facts()
 	inst.Migration.IsSeed = slices.Contains(w.seeds, h.name)
 	inst.Migration.Guard, inst.Migration.Doors, inst.Migration.Links = a.guard.Facts(), w.doorFacts(h), a.health.links
@@ -62,6 +64,8 @@ func (w *world) report(h *host) {
 	}
 	command, err := r.Encode()
 	w.must(err)
+	command.RingSha256, command.Ring = w.encodeView(a.health.ring)
+
 	encoded, err := proto.MarshalOptions{Deterministic: true}.Marshal(command)
 	w.must(err)
 
@@ -86,6 +90,15 @@ func (w *world) report(h *host) {
 		}
 	}
 	a.health.listed = nil
+}
+
+// encodeView encodes a view once, however many agents report it.
+func (w *world) encodeView(view *agentv1.RingView) (sum, body []byte) {
+	if w.encodedViews[view] == nil {
+		w.encodedViews[view] = &clusterv1.AgentReported{}
+		w.must(ring.EncodeView(w.encodedViews[view], &agentv1.InstanceFacts{Ring: view}))
+	}
+	return w.encodedViews[view].RingSha256, w.encodedViews[view].Ring
 }
 
 // updateHealth answers a request. Without one, an agent lists the clients every minute, and the ring every ten.

@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -57,7 +58,8 @@ type world struct {
 	// isReplicated is true once system_auth has its replicas, and isConnected once CSM has a login.
 	isReplicated, isConnected, isFrozen bool
 	// views has what nodes with certain settings list as their ring, until a node stops or starts.
-	views map[tlschange.Internode]*agentv1.RingView
+	views        map[tlschange.Internode]*agentv1.RingView
+	encodedViews map[*agentv1.RingView]*clusterv1.AgentReported
 
 	// repairsSince is when the first endless repair began.
 	repairs      []repair
@@ -100,7 +102,8 @@ func startController(t testing.TB, last int) *resttest.World {
 
 // newWorld gives a controller a new cluster. Each world begins at the same time of day.
 func newWorld(t testing.TB, csm *resttest.World, r run) *world {
-	w := &world{run: r, t: t, ctx: t.Context(), dir: t.TempDir(), csm: csm, hasLeader: true, roles: stockRoles(), seen: map[string]bool{}}
+	w := &world{run: r, t: t, ctx: t.Context(), dir: t.TempDir(), csm: csm, hasLeader: true, roles: stockRoles(), seen: map[string]bool{},
+		encodedViews: map[*agentv1.RingView]*clusterv1.AgentReported{}}
 	w.must(os.Chmod(w.dir, 0o700)) // or the agent does not trust the hooks
 	w.must(os.Chmod(filepath.Dir(w.dir), 0o700))
 
