@@ -118,7 +118,7 @@ var features = []struct {
 	}},
 	{state.Module{Name: "peers"}, func(s Services) feature.Feature { return peersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance) }},
 	{orders.Module(), func(s Services) feature.Feature {
-		return ordersapi.Feature(s.Env, s.Fleet, s.Authorities, signer.Signers{Vault: s.Vault, Commands: s.Config.Signer.Commands})
+		return ordersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance, signer.Signers{Vault: s.Vault, Commands: s.Config.Signer.Commands})
 	}},
 	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env, s.Fleet) }},
 	{state.Module{Name: "causage"}, Services.caUsage},

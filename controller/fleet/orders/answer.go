@@ -36,6 +36,8 @@ type Service struct {
 	Authorities *authority.Authorities
 	Signers     signer.Signers
 	Clock       clockwork.Clock
+	// CheckRules returns the refusal of a template or policy for a node's names.
+	CheckRules func(ctx context.Context, node string) error
 
 	// pinning keeps two answers from storing the same new intermediate at once.
 	pinning sync.Mutex
@@ -52,19 +54,28 @@ func (s *Service) Settings(ctx context.Context, name string) (Settings, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (Settings, error) { return ReadSettings(ctx, q, name) })
 }
 
+// activeCA returns an authority whose root is neither retired, revoked nor expired.
+func (s *Service) activeCA(ctx context.Context, name string) (*authority.Authority, error) {
+	ca, err := s.Authorities.Get(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+
+	if root := ca.ActiveRoot(); root == nil || root.Certificate.NotAfter.Before(s.Clock.Now()) {
+		return nil, fault.New(fault.Refused, "issuer-not-active", "the root of %s is not active", resource.Last(ca.Name)).
+			Do("pin another root with `csm ca set-signer NEW --root FILE --signer SIGNER`, and move the clusters to it")
+	}
+	return ca, nil
+}
+
 // terms returns what the answers of an authority must meet. The caller sets the request.
 func (s *Service) terms(ctx context.Context, settings Settings) (t signer.Terms, _ error) {
-	ca, err := s.Authorities.Get(ctx, settings.Authority)
+	ca, err := s.activeCA(ctx, settings.Authority)
 	if err != nil {
 		return t, err
 	}
-	root := ca.ActiveRoot()
-	if root == nil {
-		return t, fault.New(fault.Refused, "issuer-not-active", "the root of %s is not active", resource.Last(ca.Name)).
-			Do("pin another root with `csm ca set-signer NEW --root FILE --signer SIGNER`, and move the clusters to it")
-	}
 
-	t = signer.Terms{Root: root.Certificate, AllowWeak: settings.AllowWeak, Now: s.Clock.Now()}
+	t = signer.Terms{Root: ca.ActiveRoot().Certificate, AllowWeak: settings.AllowWeak, Now: s.Clock.Now()}
 	for _, i := range ca.Issuers {
 		if i.Kind == authority.Intermediate && i.State == authority.Active {
 			t.Known = append(t.Known, i.Certificate)
@@ -112,13 +123,27 @@ func (s *Service) Receive(ctx context.Context, name string, certs []*x509.Certif
 			Remedy: "have the CA sign a request of `csm ca orders " + resource.Last(name) + "`"}}}
 		if i := orderOf(leaf); i >= 0 {
 			r.Node = all[i].Node
-			if r.Problems, err = s.record(ctx, settings, all[i].Name, append([]*x509.Certificate{leaf}, cas...), actor); err != nil {
+			if r.Problems, err = s.receive(ctx, settings, all[i], append([]*x509.Certificate{leaf}, cas...), actor); err != nil {
 				return nil, err
 			}
 		}
 		out = append(out, r)
 	}
 	return out, nil
+}
+
+// receive is record for an answer that may be days old, so that its node may have lost the right to it.
+func (s *Service) receive(ctx context.Context, settings Settings, o Order, certs []*x509.Certificate, actor string) ([]signer.Problem, error) {
+	if o.State.IsUnanswered() {
+		if why, err := s.withdrawIfVoid(ctx, o, actor); err != nil || why != "" {
+			return refuseLate("withdrawn: " + why), err
+		}
+	}
+	return s.record(ctx, settings, o.Name, certs, actor)
+}
+
+func refuseLate(state string) []signer.Problem {
+	return []signer.Problem{{Message: "the order is already " + state, Remedy: "revoke this certificate at the CA"}}
 }
 
 // record checks the answer to an order, and completes or stops the order. It returns the problems of the answer.
@@ -132,7 +157,7 @@ func (s *Service) record(ctx context.Context, settings Settings, name string, ce
 		if slices.ContainsFunc(certs, func(c *x509.Certificate) bool { sum := sha256.Sum256(c.Raw); return string(sum[:]) == string(o.Leaf) }) {
 			return nil, nil
 		}
-		return []signer.Problem{{Message: "the order is already " + string(o.State), Remedy: "revoke this certificate at the CA"}}, nil
+		return refuseLate(string(o.State)), nil
 	}
 
 	t, err := s.terms(ctx, settings)

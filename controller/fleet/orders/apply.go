@@ -122,8 +122,9 @@ func applyAdvance(a *state.Apply, c *clusterv1.AdvanceSignerOrder) (*clusterv1.E
 		return nil, err
 	}
 	to := State(c.State)
-	staysUnanswered := o.State.IsUnanswered() && to.IsUnanswered()
-	if o.Revision != c.Revision || !staysUnanswered {
+	isWithdrawal := to == Replaced && a.InForce(SchemaWithdrawals)
+	isAllowed := o.State.IsUnanswered() && (to.IsUnanswered() || isWithdrawal)
+	if o.Revision != c.Revision || !isAllowed {
 		return nil, state.Changed(c.Name)
 	}
 
@@ -135,12 +136,17 @@ func applyAdvance(a *state.Apply, c *clusterv1.AdvanceSignerOrder) (*clusterv1.E
 		return nil, err
 	}
 
-	if to != Stopped {
+	switch to {
+	case Stopped:
+		a.Record(stopped.On(o.Node).With("order", resource.Last(o.Name)).With("authority", o.Authority).With("problem", c.Problem).
+			With("refused", c.Refused))
+	case Replaced:
+		a.Record(withdrawn.On(o.Node).With("order", resource.Last(o.Name)).With("authority", o.Authority).With("problem", c.Problem).
+			With("state", string(o.State)))
+	default:
 		a.Routine()
 		return &clusterv1.Empty{}, nil
 	}
-	a.Record(stopped.On(o.Node).With("order", resource.Last(o.Name)).With("authority", o.Authority).With("problem", c.Problem).
-		With("refused", c.Refused))
 	announce(a, o)
 	return &clusterv1.Empty{}, nil
 }

@@ -90,7 +90,7 @@ func (s *Service) due(ctx context.Context) ([]Order, error) {
 
 		first := map[string]int{}
 		for _, o := range all {
-			if o.State == Open {
+			if o.State == Open { // Permit would refuse it too, but its backoff would outlast the freeze
 				if z, err := freeze.Lookup(ctx, q, o.Node, now); err != nil {
 					return nil, err
 				} else if z != nil {
@@ -121,6 +121,9 @@ func (s *Service) handle(ctx context.Context, o Order) error {
 		return s.advance(ctx, o, signer.Answer{Outcome: signer.Unknown, Problem: "a controller stopped while it waited for the answer"})
 	}
 
+	if refusal := s.permitCall(ctx, o); refusal != nil {
+		return s.holdBack(ctx, o, refusal)
+	}
 	ca, err := s.reach(ctx, settings)
 	if err != nil {
 		f := fault.From(err)
@@ -129,12 +132,19 @@ func (s *Service) handle(ctx context.Context, o Order) error {
 	return s.send(ctx, settings, ca, o)
 }
 
-// reach returns an authority's signer if a request would reach it, and its answer could be accepted.
-func (s *Service) reach(ctx context.Context, settings Settings) (signer.Signer, error) {
-	if _, err := s.terms(ctx, settings); err != nil {
-		return nil, err
+// permitCall lets the polls of a pending order go on during a freeze or under a new policy, because its request has left.
+func (s *Service) permitCall(ctx context.Context, o Order) error {
+	if o.State == Open {
+		return s.Permit(ctx, o)
 	}
+	if _, err := s.activeCA(ctx, o.Authority); err != nil {
+		return err
+	}
+	return s.checkEntitled(ctx, o)
+}
 
+// reach returns an authority's signer if a request would reach it.
+func (s *Service) reach(ctx context.Context, settings Settings) (signer.Signer, error) {
 	ca, err := s.Signers.Open(settings.Signer)
 	switch {
 	case err != nil:

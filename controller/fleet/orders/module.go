@@ -16,6 +16,9 @@ import (
 // Schema is the migration that creates the tables.
 const Schema = authority.SchemaSigners
 
+// SchemaWithdrawals lets the leader withdraw an order.
+const SchemaWithdrawals = 10090
+
 // Signal wakes the leader's loop.
 const Signal = "system/orderSignals"
 
@@ -75,6 +78,8 @@ var (
 	issued  = events.Type{Name: "order.issue", Severity: events.Info, Doc: "A CA outside CSM signed a node's certificate, which passed the checks."}
 	stopped = events.Type{Name: "order.stop", Severity: events.Medium, Security: true,
 		Doc: "An order was rejected, got a wrong answer, or lost its answer."}
+	withdrawn = events.Type{Name: "order.withdraw", Severity: events.Low, Security: true,
+		Doc: "An unanswered order was withdrawn, because its node is no longer entitled to that certificate."}
 	retried = events.Type{Name: "order.retry", Severity: events.Low, Doc: "Stopped orders were opened again."}
 	noted   = events.Type{Name: "order.revoke", Severity: events.Medium, Security: true,
 		Doc: "A revocation reached the CA outside CSM, or did not."}
@@ -83,14 +88,17 @@ var (
 		Doc: "A CA outside CSM was asked for a trial certificate, whose key CSM discarded."}
 
 	// Events lists the types of this package's audit events.
-	Events = []events.Type{signerSet, clusterSet, placed, issued, stopped, retried, noted, Tested}
+	Events = []events.Type{signerSet, clusterSet, placed, issued, stopped, withdrawn, retried, noted, Tested}
 )
 
 // Module returns the tables and the commands of this package.
 func Module() state.Module {
 	return state.Module{
-		Name:       "orders",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "certificates of CQL ports from another CA (csm ca set-signer)"}},
+		Name: "orders",
+		Migrations: []state.Migration{
+			{Number: Schema, SQL: schema, Opens: "certificates of CQL ports from another CA (csm ca set-signer)"},
+			{Number: SchemaWithdrawals, Opens: "withdrawal of orders that a node is no longer entitled to"},
+		},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Schema, applySetSigner)
 			state.HandleSince(r, Schema, applySetCluster)

@@ -13,7 +13,8 @@ import (
 // State is the state of an order.
 type State string
 
-// An order is Open until it is Sent. Stopped is final unless an operator acts, and Replaced means that the node ordered again.
+// An order is Open until it is Sent. Stopped is final unless an operator acts, and Replaced means that the node ordered again
+// or that the order was withdrawn.
 const (
 	Open     State = "open"
 	Sent     State = "sent"

@@ -32,7 +32,7 @@ func (t *Trial) fail(err error) {
 }
 
 // Test finds what keeps an authority's signer from signing for a cluster. It compares the CA's settings with the names of all
-// nodes, if it can read them. It then has the CA sign a throwaway key with the first node's names, and revokes the result.
+// nodes, if it can read them. It then has the CA sign a throwaway key with the names of the first active node, and revokes the result.
 func (s *Service) Test(ctx context.Context, name, cluster string) (t Trial, _ error) {
 	settings, err := s.Settings(ctx, name)
 	if err != nil {
@@ -42,11 +42,15 @@ func (s *Service) Test(ctx context.Context, name, cluster string) (t Trial, _ er
 		return t, fault.New(fault.Refused, "signer-is-person", "a person signs for %s, so CSM has nothing to call", resource.Last(name)).
 			Do("check the first certificate with `csm ca answer %s FILE --dry-run`", resource.Last(name))
 	}
-	first, all, err := s.clusterNames(ctx, settings, cluster)
+	names, err := s.clusterNames(ctx, settings, cluster)
 	if err != nil {
 		return t, err
 	}
 
+	if err := s.permitFor(ctx, name, names.node); err != nil {
+		t.fail(err)
+		return t, nil
+	}
 	ca, err := s.reach(ctx, settings)
 	if err != nil {
 		t.fail(err)
@@ -54,7 +58,7 @@ func (s *Service) Test(ctx context.Context, name, cluster string) (t Trial, _ er
 	}
 
 	if inspector, ok := ca.(signer.Inspector); ok {
-		t.Problems, err = inspector.Inspect(ctx, all, algorithm.Key(settings.KeyAlgorithm), settings.AllowWeak)
+		t.Problems, err = inspector.Inspect(ctx, names.all, algorithm.Key(settings.KeyAlgorithm), settings.AllowWeak)
 		if err != nil {
 			t.Notes = append(t.Notes, "the role's settings were not checked: "+fault.From(err).Message)
 		}
@@ -62,19 +66,28 @@ func (s *Service) Test(ctx context.Context, name, cluster string) (t Trial, _ er
 	if len(t.Problems) > 0 || state.OnlyTries(ctx) {
 		return t, nil
 	}
-	return t, s.trySigning(ctx, settings, ca, first, &t)
+	return t, s.trySigning(ctx, settings, ca, names.first, &t)
 }
 
-func (s *Service) clusterNames(ctx context.Context, settings Settings, cluster string) (first, all certificate.Names, _ error) {
+// trialNames holds the names of all enrolled nodes. first holds those of node, which is active.
+type trialNames struct {
+	node       string
+	first, all certificate.Names
+}
+
+func (s *Service) clusterNames(ctx context.Context, settings Settings, cluster string) (t trialNames, _ error) {
+	type node struct{ name, agent, names string }
+
 	err := s.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		columns, err := state.Collect(ctx, q, state.Text, `SELECT n.names FROM nodes n JOIN agents a USING (uid, incarnation)
+		nodes, err := state.Collect(ctx, q, func(r state.Scanner) (n node, _ error) { return n, r.Scan(&n.name, &n.agent, &n.names) },
+			`SELECT n.name, a.state, n.names FROM nodes n JOIN agents a USING (uid, incarnation)
 			WHERE n.cluster = ? AND a.state <> ? ORDER BY n.name`, cluster, record.Revoked)
 		if err != nil {
 			return err
 		}
 
-		for _, column := range columns {
-			held, err := NamesFor(ctx, q, settings, cluster, column)
+		for _, n := range nodes {
+			held, err := NamesFor(ctx, q, settings, cluster, n.names)
 			if err != nil {
 				return err
 			}
@@ -82,18 +95,20 @@ func (s *Service) clusterNames(ctx context.Context, settings Settings, cluster s
 			if err != nil {
 				return err
 			}
-			if all.DNS, all.IPs = append(all.DNS, names.DNS...), append(all.IPs, names.IPs...); first.Empty() {
-				first = names
+
+			t.all.DNS, t.all.IPs = append(t.all.DNS, names.DNS...), append(t.all.IPs, names.IPs...)
+			if t.first.Empty() && n.agent == record.Active {
+				t.node, t.first = n.name, names
 			}
 		}
 		return nil
 	})
 
-	if err == nil && first.Empty() {
-		err = fault.New(fault.Refused, "no-names", "no node of %.63s has names to ask for", resource.Last(cluster)).
+	if err == nil && t.first.Empty() {
+		err = fault.New(fault.Refused, "no-names", "no active node of %.63s has names to ask for", resource.Last(cluster)).
 			Do("let the nodes join first; with --dns-only they need a DNS name")
 	}
-	return first, all, err
+	return t, err
 }
 
 func (s *Service) trySigning(ctx context.Context, settings Settings, ca signer.Signer, names certificate.Names, t *Trial) error {

@@ -20,3 +20,10 @@ func (s *Issuance) Rehearse(ctx context.Context, r Request, at time.Time, i *aut
 	}
 	return o.template.notAfter(o.validity, at, issuerEnd)
 }
+
+// CheckRules runs the templates and policies on a request, as Issue would now. It signs, records and logs nothing.
+func (s *Issuance) CheckRules(ctx context.Context, r Request) error {
+	r.rehearsedAt = s.clock.Now()
+	_, err := s.newOrder(ctx, &r)
+	return err
+}

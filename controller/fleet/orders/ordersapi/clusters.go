@@ -59,6 +59,9 @@ func (s service) clusterRoutes(a *rest.API) {
 			c := &clusterv1.SetClusterSigner{Cluster: in.Name(), Announce: in.Body.Announce, BreakBundles: in.Body.BreakBundles}
 			if in.Body.Authority != "" {
 				c.Authority = resource.Authority(in.Tenant, in.Body.Authority)
+				if err := authorizeCA(ctx, c.Authority); err != nil {
+					return nil, err
+				}
 			}
 			if err := rest.Effect(s.Propose(ctx, in.Name(), rest.Actor(ctx), in.Body.Reason, c)); err != nil {
 				return nil, err
@@ -66,6 +69,11 @@ func (s service) clusterRoutes(a *rest.API) {
 			return s.cqlAuthority(ctx, in.Name())
 		})
 	a.Dangerous(rest.Danger{Verb: "change the CQL ports' CA of", Describe: s.describeChange}, "setCqlAuthority")
+}
+
+// authorizeCA keeps the operator of one cluster from choosing any CA of the tenant.
+func authorizeCA(ctx context.Context, name string) error {
+	return rest.Authorize(ctx, "authority:get", name)
 }
 
 func (s service) standing(ctx context.Context, cluster string) (orders.Standing, error) {
@@ -101,7 +109,11 @@ func (s service) describeChange(ctx context.Context, c *rest.Call, p *plan.Plan)
 		return nil
 	}
 
-	ca, err := s.Authorities.Get(ctx, resource.Authority(c.Tenant, b.Authority))
+	name := resource.Authority(c.Tenant, b.Authority)
+	if err := authorizeCA(ctx, name); err != nil {
+		return err
+	}
+	ca, err := s.Authorities.Get(ctx, name)
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ var (
 		Doc: "A CA outside CSM rejected a request, or its answer was wrong or lost. CSM does not send the request again by itself."})
 	signerLate = health.Define(health.Kind{Type: "signer-late", Scope: health.Cluster, Severity: health.Warning, Worst: health.Error,
 		Check: health.CheckExpiry,
-		Doc: "A CA outside CSM is unreachable, or has not answered for an hour, or a restore holds its orders. " +
+		Doc: "A CA outside CSM is unreachable, or has not answered for an hour, or CSM holds its orders back. " +
 			"It is an error once half of the time for that has passed."})
 	notRevoked = health.Define(health.Kind{Type: "revocation-not-forwarded", Scope: health.Node, Severity: health.Warning,
 		Check: health.CheckExpiry, Advice: true, Doc: "A certificate of another CA is revoked in CSM, but CSM could not revoke it at that CA."})
@@ -120,8 +120,14 @@ func judgeOrders(s orders.Settings, all []orders.Order, isHeld bool, now time.Ti
 		return out
 	}
 	first, urgent := open[0], slices.ContainsFunc(open, func(o orders.Order) bool { return isUrgent(o, now) })
+	troubled := slices.IndexFunc(open, func(o orders.Order) bool { return o.Problem != "" })
 
 	if s.Signer == signer.Person {
+		if troubled >= 0 {
+			o := open[troubled]
+			out = append(out, signerLate.On(o.Cluster, "the order of %s does not reach %s: %s", resource.Last(o.Node), ca, o.Problem).
+				From(o.CreateTime).WorstIf(urgent).Fix("{} shows what to do for each order", "csm ca orders "+ca))
+		}
 		return append(out, ordersWait.On(first.Cluster, "requests that wait to be signed by %s: %d%s", ca, len(open), deadline(open)).
 			From(first.CreateTime).WorstIf(urgent).
 			Fix("run {}, have the requests signed, and return them with `csm ca answer "+ca+" FOLDER`", "csm ca orders "+ca+" --out-dir requests"))
@@ -134,8 +140,8 @@ func judgeOrders(s orders.Settings, all []orders.Order, isHeld bool, now time.Ti
 	}
 
 	why := "it has not answered yet"
-	if i := slices.IndexFunc(open, func(o orders.Order) bool { return o.Problem != "" }); i >= 0 {
-		why = open[i].Problem
+	if troubled >= 0 {
+		why = open[troubled].Problem
 	} else if !urgent && now.Sub(first.CreateTime) < patience {
 		return out
 	}

@@ -37,7 +37,9 @@ func orderOf(o orders.Order) SignerOrder {
 	out := SignerOrder{Name: o.Name, Node: o.Node, Names: o.Names.All(), State: string(o.State), Problem: o.Problem, Remedy: o.Remedy,
 		CreateTime: o.CreateTime, NodeExpires: o.StoreExpires, NextOrderDue: o.NextOrder}
 	if o.State.IsUnanswered() {
-		out.CSR = string(certificate.EncodeRequest(o.CSR))
+		if o.CSR != nil {
+			out.CSR = string(certificate.EncodeRequest(o.CSR))
+		}
 		return out
 	}
 
@@ -77,7 +79,8 @@ func (s service) orderRoutes(a *rest.API) {
 			all, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]orders.Order, error) {
 				return orders.OfAuthority(ctx, q, in.name())
 			})
-			return rest.Listed(ctx, a, in.List, all, err, orderOf, func(o orders.Order) string { return o.Name })
+			exported := func(o orders.Order) SignerOrder { return orderOf(s.ForExport(ctx, o)) }
+			return rest.Listed(ctx, a, in.List, all, err, exported, func(o orders.Order) string { return o.Name })
 		})
 
 	rest.Handle(a, ofAuthority("answerOrders", http.MethodPost, ":answerOrders", "Return certificates that the CA has signed for orders"),

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -26,13 +27,16 @@ var permissions = rest.Permissions{
 
 type service struct {
 	*orders.Service
-	env   feature.Env
-	fleet *fleet.Fleet
+	env      feature.Env
+	fleet    *fleet.Fleet
+	issuance *issuance.Issuance
 }
 
 // Feature returns the routes, the loop, the conditions and the metrics of orders.
-func Feature(env feature.Env, f *fleet.Fleet, cas *authority.Authorities, signers signer.Signers) feature.Feature {
-	s := service{&orders.Service{Store: env.Store, Log: env.Log, Authorities: cas, Signers: signers, Clock: env.Clock}, env, f}
+func Feature(env feature.Env, f *fleet.Fleet, cas *authority.Authorities, issuer *issuance.Issuance, signers signer.Signers) feature.Feature {
+	s := service{&orders.Service{Store: env.Store, Log: env.Log, Authorities: cas, Signers: signers, Clock: env.Clock}, env, f, issuer}
+	s.CheckRules = s.checkRules
+
 	return feature.Feature{Permissions: permissions, Events: orders.Events, Conditions: s.conditions,
 		Routes: func(a *rest.API) {
 			s.signerRoutes(a)
@@ -41,8 +45,11 @@ func Feature(env feature.Env, f *fleet.Fleet, cas *authority.Authorities, signer
 		},
 		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{waiting, oldest}, Collect: s.collect}},
 		// A restored state may show an order as open that was sent after the backup.
-		Loops: []feature.Loop{{Name: "send orders to other CAs", AfterRestore: feature.Held, Leader: true, Every: 5 * time.Second,
-			Rest: 200 * time.Millisecond, Wake: []string{orders.Signal}, Run: s.Dispatch}}}
+		Loops: []feature.Loop{
+			{Name: "send orders to other CAs", AfterRestore: feature.Held, Leader: true, Every: 5 * time.Second,
+				Rest: 200 * time.Millisecond, Wake: []string{orders.Signal}, Run: s.Dispatch},
+			{Name: "review orders to other CAs", AfterRestore: feature.Held, Leader: true, Every: 30 * time.Second, Sparing: true, Run: s.Review},
+		}}
 }
 
 var (

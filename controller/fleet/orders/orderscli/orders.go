@@ -50,9 +50,11 @@ func Orders(a *cli.App) *cobra.Command {
 
 		view := ordersView(s, signer, all)
 		if view.Object = raw; *dir != "" && !s.DryRun {
-			if view.Note, err = writeRequests(*dir, args[0], all); err != nil {
+			written, err := writeRequests(*dir, args[0], all)
+			if err != nil {
 				return err
 			}
+			view.Note += "\n" + written
 		}
 		return s.Print(view)
 	})
@@ -79,7 +81,7 @@ func ordersView(s *cli.Session, signer api.Signer, all []api.SignerOrder) ui.Vie
 func writeRequests(dir, ca string, all []api.SignerOrder) (note string, _ error) {
 	all = slices.DeleteFunc(slices.Clone(all), func(o api.SignerOrder) bool { return o.CSR == "" })
 	if len(all) == 0 {
-		return "no request is open, so nothing was written", nil
+		return "no request waits to be signed, so nothing was written", nil
 	}
 
 	err := os.MkdirAll(dir, 0o755)
