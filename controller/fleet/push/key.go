@@ -71,12 +71,23 @@ func (p *Pusher) SaveSettings(ctx context.Context, actor, cluster string, s Sett
 	if _, err := p.openSigner(ctx, cluster, s); err != nil {
 		return err
 	}
+	s.Certificate = onlyCertificate(s.Certificate)
 	text, err := json.Marshal(s)
 	if err != nil {
 		return err
 	}
 	return p.Propose(ctx, actor, cluster,
 		&clusterv1.SetPushSettings{Cluster: cluster, Settings: text, SealedKey: s.sealedKey, Revision: s.revision})
+}
+
+// onlyCertificate returns the line that the parser uses. It skips all others, which may hold the private key.
+func onlyCertificate(text string) string {
+	for line := range strings.Lines(text) {
+		if _, _, _, _, err := ssh.ParseAuthorizedKey([]byte(line)); err == nil {
+			return strings.TrimSpace(line)
+		}
+	}
+	return ""
 }
 
 // openSigner opens the cluster's SSH key. Each push calls it, so that it uses a key or certificate that was renewed in Vault.

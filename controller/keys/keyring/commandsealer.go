@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/internal/redact"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -147,7 +148,7 @@ func (s CommandSealer) errFailed(verb string, err error, stderr string) error {
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		code = exit.ExitCode()
 	}
-	if said := strings.Join(strings.Fields(stderr), " "); said != "" {
+	if said := strings.Join(strings.Fields(redact.Output(stderr)), " "); said != "" {
 		err = errors.New(clip.Bytes(said, 600))
 	}
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/internal/redact"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -162,7 +163,7 @@ func (o output) String() string {
 		text = "was stopped before it answered"
 	}
 
-	said := strings.TrimSpace(o.stderr)
+	said := strings.TrimSpace(redact.Output(o.stderr))
 	if said = said[strings.LastIndexByte(said, '\n')+1:]; said != "" {
 		text += ": " + clip.Ellipsis(strings.Join(strings.Fields(said), " "), 600)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/redact"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -50,16 +51,19 @@ func (s *API) Intercept(i Interceptor) { s.interceptors = append(s.interceptors,
 func BodyOf[T any](c *Call) T { return c.input.FieldByName("Body").Interface().(T) }
 
 // Body returns the JSON encoding of the decoded body, or nil if the operation takes none. Requests that mean the same
-// have the same encoding.
+// have the same encoding. It holds no private key, because an approval stores it, and users send keys along with certificates.
 func (c *Call) Body() ([]byte, error) {
 	body := c.input.FieldByName("Body")
 	if !body.IsValid() {
 		return nil, nil
 	}
-	if r, ok := body.Interface().(Redactor); ok {
-		return json.Marshal(r.Redacted())
+
+	value := body.Interface()
+	if r, ok := value.(Redactor); ok {
+		value = r.Redacted()
 	}
-	return json.Marshal(body.Interface())
+	encoded, err := json.Marshal(value)
+	return redact.PrivateKeys(encoded), err
 }
 
 // Result returns the name of the resource in the response, or "" if there is none.
