@@ -722,9 +722,11 @@ type InstanceFacts struct {
 	// Absent from agents that cannot take part in a migration.
 	Migration *MigrationFacts `protobuf:"bytes,160,opt,name=migration,proto3" json:"migration,omitempty"`
 	// Absent from older agents, and until the agent has examined the Cassandra that runs now.
-	Observation   *Observation `protobuf:"bytes,111,opt,name=observation,proto3" json:"observation,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Observation *Observation `protobuf:"bytes,111,opt,name=observation,proto3" json:"observation,omitempty"`
+	// What the other TLS ports of the node serve, the first to expire first. Older agents leave it out.
+	PortCertificates []*PortCertificate `protobuf:"bytes,190,rep,name=port_certificates,json=portCertificates,proto3" json:"port_certificates,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *InstanceFacts) Reset() {
@@ -939,6 +941,85 @@ func (x *InstanceFacts) GetObservation() *Observation {
 	return nil
 }
 
+func (x *InstanceFacts) GetPortCertificates() []*PortCertificate {
+	if x != nil {
+		return x.PortCertificates
+	}
+	return nil
+}
+
+// PortCertificate is the chain of a port that serves none of the node's stores.
+type PortCertificate struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Port  uint32                 `protobuf:"varint,1,opt,name=port,proto3" json:"port,omitempty"`
+	// As in Listener.
+	Service string `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`
+	// Of the leaf.
+	NotBefore *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
+	// When the first certificate of the chain expires.
+	NotAfter      *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PortCertificate) Reset() {
+	*x = PortCertificate{}
+	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PortCertificate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PortCertificate) ProtoMessage() {}
+
+func (x *PortCertificate) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PortCertificate.ProtoReflect.Descriptor instead.
+func (*PortCertificate) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *PortCertificate) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *PortCertificate) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *PortCertificate) GetNotBefore() *timestamppb.Timestamp {
+	if x != nil {
+		return x.NotBefore
+	}
+	return nil
+}
+
+func (x *PortCertificate) GetNotAfter() *timestamppb.Timestamp {
+	if x != nil {
+		return x.NotAfter
+	}
+	return nil
+}
+
 // ReloadFacts is how long a node's new files may take to be in force.
 type ReloadFacts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -955,7 +1036,7 @@ type ReloadFacts struct {
 
 func (x *ReloadFacts) Reset() {
 	*x = ReloadFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	mi := &file_agent_v1_agent_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -967,7 +1048,7 @@ func (x *ReloadFacts) String() string {
 func (*ReloadFacts) ProtoMessage() {}
 
 func (x *ReloadFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	mi := &file_agent_v1_agent_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -980,7 +1061,7 @@ func (x *ReloadFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadFacts.ProtoReflect.Descriptor instead.
 func (*ReloadFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{2}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ReloadFacts) GetWay() string {
@@ -1049,7 +1130,7 @@ type LinkFacts struct {
 
 func (x *LinkFacts) Reset() {
 	*x = LinkFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[3]
+	mi := &file_agent_v1_agent_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1142,7 @@ func (x *LinkFacts) String() string {
 func (*LinkFacts) ProtoMessage() {}
 
 func (x *LinkFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[3]
+	mi := &file_agent_v1_agent_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1155,7 @@ func (x *LinkFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFacts.ProtoReflect.Descriptor instead.
 func (*LinkFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{3}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *LinkFacts) GetUnseen() string {
@@ -1203,7 +1284,7 @@ type LinkOrders struct {
 
 func (x *LinkOrders) Reset() {
 	*x = LinkOrders{}
-	mi := &file_agent_v1_agent_proto_msgTypes[4]
+	mi := &file_agent_v1_agent_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1215,7 +1296,7 @@ func (x *LinkOrders) String() string {
 func (*LinkOrders) ProtoMessage() {}
 
 func (x *LinkOrders) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[4]
+	mi := &file_agent_v1_agent_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1228,7 +1309,7 @@ func (x *LinkOrders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkOrders.ProtoReflect.Descriptor instead.
 func (*LinkOrders) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{4}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LinkOrders) GetMethod() LinkMethod {
@@ -1262,7 +1343,7 @@ type PeerGroup struct {
 
 func (x *PeerGroup) Reset() {
 	*x = PeerGroup{}
-	mi := &file_agent_v1_agent_proto_msgTypes[5]
+	mi := &file_agent_v1_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1274,7 +1355,7 @@ func (x *PeerGroup) String() string {
 func (*PeerGroup) ProtoMessage() {}
 
 func (x *PeerGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[5]
+	mi := &file_agent_v1_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1287,7 +1368,7 @@ func (x *PeerGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerGroup.ProtoReflect.Descriptor instead.
 func (*PeerGroup) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{5}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PeerGroup) GetAddresses() [][]byte {
@@ -1314,7 +1395,7 @@ type RingView struct {
 
 func (x *RingView) Reset() {
 	*x = RingView{}
-	mi := &file_agent_v1_agent_proto_msgTypes[6]
+	mi := &file_agent_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1407,7 @@ func (x *RingView) String() string {
 func (*RingView) ProtoMessage() {}
 
 func (x *RingView) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[6]
+	mi := &file_agent_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1420,7 @@ func (x *RingView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingView.ProtoReflect.Descriptor instead.
 func (*RingView) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RingView) GetSource() string {
@@ -1385,7 +1466,7 @@ type RingMember struct {
 
 func (x *RingMember) Reset() {
 	*x = RingMember{}
-	mi := &file_agent_v1_agent_proto_msgTypes[7]
+	mi := &file_agent_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1397,7 +1478,7 @@ func (x *RingMember) String() string {
 func (*RingMember) ProtoMessage() {}
 
 func (x *RingMember) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[7]
+	mi := &file_agent_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1410,7 +1491,7 @@ func (x *RingMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingMember.ProtoReflect.Descriptor instead.
 func (*RingMember) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RingMember) GetHostId() []byte {
@@ -1462,7 +1543,7 @@ type TLSSection struct {
 
 func (x *TLSSection) Reset() {
 	*x = TLSSection{}
-	mi := &file_agent_v1_agent_proto_msgTypes[8]
+	mi := &file_agent_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1474,7 +1555,7 @@ func (x *TLSSection) String() string {
 func (*TLSSection) ProtoMessage() {}
 
 func (x *TLSSection) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[8]
+	mi := &file_agent_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,7 +1568,7 @@ func (x *TLSSection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TLSSection.ProtoReflect.Descriptor instead.
 func (*TLSSection) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TLSSection) GetEnabled() bool {
@@ -1560,7 +1641,7 @@ type JMXFacts struct {
 
 func (x *JMXFacts) Reset() {
 	*x = JMXFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[9]
+	mi := &file_agent_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1653,7 @@ func (x *JMXFacts) String() string {
 func (*JMXFacts) ProtoMessage() {}
 
 func (x *JMXFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[9]
+	mi := &file_agent_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1666,7 @@ func (x *JMXFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JMXFacts.ProtoReflect.Descriptor instead.
 func (*JMXFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JMXFacts) GetSeen() bool {
@@ -1678,7 +1759,7 @@ type ClientFacts struct {
 
 func (x *ClientFacts) Reset() {
 	*x = ClientFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[10]
+	mi := &file_agent_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1690,7 +1771,7 @@ func (x *ClientFacts) String() string {
 func (*ClientFacts) ProtoMessage() {}
 
 func (x *ClientFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[10]
+	mi := &file_agent_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1784,7 @@ func (x *ClientFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientFacts.ProtoReflect.Descriptor instead.
 func (*ClientFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ClientFacts) GetUnseen() string {
@@ -1798,7 +1879,7 @@ type SeenClient struct {
 
 func (x *SeenClient) Reset() {
 	*x = SeenClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[11]
+	mi := &file_agent_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1810,7 +1891,7 @@ func (x *SeenClient) String() string {
 func (*SeenClient) ProtoMessage() {}
 
 func (x *SeenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[11]
+	mi := &file_agent_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1823,7 +1904,7 @@ func (x *SeenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenClient.ProtoReflect.Descriptor instead.
 func (*SeenClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SeenClient) GetAddress() []byte {
@@ -1908,7 +1989,7 @@ type HealthFacts struct {
 
 func (x *HealthFacts) Reset() {
 	*x = HealthFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1920,7 +2001,7 @@ func (x *HealthFacts) String() string {
 func (*HealthFacts) ProtoMessage() {}
 
 func (x *HealthFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1933,7 +2014,7 @@ func (x *HealthFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthFacts.ProtoReflect.Descriptor instead.
 func (*HealthFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HealthFacts) GetTime() *timestamppb.Timestamp {
@@ -2020,7 +2101,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2032,7 +2113,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2045,7 +2126,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Placement) GetReplicas() uint32 {
@@ -2077,7 +2158,7 @@ type RangeProbe struct {
 
 func (x *RangeProbe) Reset() {
 	*x = RangeProbe{}
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2089,7 +2170,7 @@ func (x *RangeProbe) String() string {
 func (*RangeProbe) ProtoMessage() {}
 
 func (x *RangeProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2102,7 +2183,7 @@ func (x *RangeProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeProbe.ProtoReflect.Descriptor instead.
 func (*RangeProbe) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RangeProbe) GetHostId() []byte {
@@ -2154,7 +2235,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2166,7 +2247,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2179,7 +2260,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ProbeAnswer) GetConsistency() string {
@@ -2217,7 +2298,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2229,7 +2310,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2242,7 +2323,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Work) GetKind() string {
@@ -2278,7 +2359,7 @@ type PlaintextClient struct {
 
 func (x *PlaintextClient) Reset() {
 	*x = PlaintextClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2371,7 @@ func (x *PlaintextClient) String() string {
 func (*PlaintextClient) ProtoMessage() {}
 
 func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2384,7 @@ func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaintextClient.ProtoReflect.Descriptor instead.
 func (*PlaintextClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PlaintextClient) GetAddress() string {
@@ -2348,7 +2429,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2441,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2454,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Finding) GetCode() string {
@@ -2437,7 +2518,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2449,7 +2530,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2462,7 +2543,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Port) GetKind() PortKind {
@@ -2497,9 +2578,10 @@ type StoreFacts struct {
 	KeystoreSha256   []byte      `protobuf:"bytes,5,opt,name=keystore_sha256,json=keystoreSha256,proto3" json:"keystore_sha256,omitempty"`
 	TruststoreSha256 []byte      `protobuf:"bytes,6,opt,name=truststore_sha256,json=truststoreSha256,proto3" json:"truststore_sha256,omitempty"`
 	// SHA-256 of the leaf's DER; empty when there is none or it cannot be read.
-	LeafSha256 []byte                 `protobuf:"bytes,7,opt,name=leaf_sha256,json=leafSha256,proto3" json:"leaf_sha256,omitempty"`
-	NotAfter   *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
-	State      InstallState           `protobuf:"varint,9,opt,name=state,proto3,enum=csm.agent.v1.InstallState" json:"state,omitempty"`
+	LeafSha256 []byte `protobuf:"bytes,7,opt,name=leaf_sha256,json=leafSha256,proto3" json:"leaf_sha256,omitempty"`
+	// When the first certificate between the leaf and its root expires. Agents up to 1.0.0 report the leaf's own end.
+	NotAfter *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
+	State    InstallState           `protobuf:"varint,9,opt,name=state,proto3,enum=csm.agent.v1.InstallState" json:"state,omitempty"`
 	// Generation of the target that is installed; 0 when CSM did not write the files.
 	Generation uint64  `protobuf:"varint,10,opt,name=generation,proto3" json:"generation,omitempty"`
 	Detail     string  `protobuf:"bytes,11,opt,name=detail,proto3" json:"detail,omitempty"`
@@ -2524,7 +2606,7 @@ type StoreFacts struct {
 
 func (x *StoreFacts) Reset() {
 	*x = StoreFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2618,7 @@ func (x *StoreFacts) String() string {
 func (*StoreFacts) ProtoMessage() {}
 
 func (x *StoreFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2631,7 @@ func (x *StoreFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreFacts.ProtoReflect.Descriptor instead.
 func (*StoreFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *StoreFacts) GetStore() string {
@@ -2714,7 +2796,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2726,7 +2808,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2739,7 +2821,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JoinRequest) GetMethod() string {
@@ -2837,7 +2919,7 @@ type Possession struct {
 
 func (x *Possession) Reset() {
 	*x = Possession{}
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +2931,7 @@ func (x *Possession) String() string {
 func (*Possession) ProtoMessage() {}
 
 func (x *Possession) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +2944,7 @@ func (x *Possession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Possession.ProtoReflect.Descriptor instead.
 func (*Possession) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Possession) GetChain() [][]byte {
@@ -2897,7 +2979,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +2991,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +3004,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JoinResponse) GetNode() string {
@@ -2977,7 +3059,7 @@ type RenewIdentityRequest struct {
 
 func (x *RenewIdentityRequest) Reset() {
 	*x = RenewIdentityRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2989,7 +3071,7 @@ func (x *RenewIdentityRequest) String() string {
 func (*RenewIdentityRequest) ProtoMessage() {}
 
 func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3002,7 +3084,7 @@ func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityRequest.ProtoReflect.Descriptor instead.
 func (*RenewIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RenewIdentityRequest) GetCsr() []byte {
@@ -3023,7 +3105,7 @@ type RenewIdentityResponse struct {
 
 func (x *RenewIdentityResponse) Reset() {
 	*x = RenewIdentityResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3035,7 +3117,7 @@ func (x *RenewIdentityResponse) String() string {
 func (*RenewIdentityResponse) ProtoMessage() {}
 
 func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3048,7 +3130,7 @@ func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityResponse.ProtoReflect.Descriptor instead.
 func (*RenewIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RenewIdentityResponse) GetChain() [][]byte {
@@ -3079,7 +3161,7 @@ type SyncRequest struct {
 
 func (x *SyncRequest) Reset() {
 	*x = SyncRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3091,7 +3173,7 @@ func (x *SyncRequest) String() string {
 func (*SyncRequest) ProtoMessage() {}
 
 func (x *SyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3104,7 +3186,7 @@ func (x *SyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRequest.ProtoReflect.Descriptor instead.
 func (*SyncRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SyncRequest) GetMessage() isSyncRequest_Message {
@@ -3166,7 +3248,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3178,7 +3260,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3191,7 +3273,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Hello) GetAgent() *AgentFacts {
@@ -3257,7 +3339,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3269,7 +3351,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3282,7 +3364,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Report) GetAgent() *AgentFacts {
@@ -3351,7 +3433,7 @@ type SyncResponse struct {
 
 func (x *SyncResponse) Reset() {
 	*x = SyncResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3363,7 +3445,7 @@ func (x *SyncResponse) String() string {
 func (*SyncResponse) ProtoMessage() {}
 
 func (x *SyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3376,7 +3458,7 @@ func (x *SyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncResponse.ProtoReflect.Descriptor instead.
 func (*SyncResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SyncResponse) GetMessage() isSyncResponse_Message {
@@ -3507,7 +3589,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3519,7 +3601,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3532,7 +3614,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Target) GetNode() string {
@@ -3677,7 +3759,7 @@ type Frozen struct {
 
 func (x *Frozen) Reset() {
 	*x = Frozen{}
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3689,7 +3771,7 @@ func (x *Frozen) String() string {
 func (*Frozen) ProtoMessage() {}
 
 func (x *Frozen) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3702,7 +3784,7 @@ func (x *Frozen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frozen.ProtoReflect.Descriptor instead.
 func (*Frozen) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Frozen) GetActive() bool {
@@ -3783,7 +3865,7 @@ type StoreTarget struct {
 
 func (x *StoreTarget) Reset() {
 	*x = StoreTarget{}
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3795,7 +3877,7 @@ func (x *StoreTarget) String() string {
 func (*StoreTarget) ProtoMessage() {}
 
 func (x *StoreTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3808,7 +3890,7 @@ func (x *StoreTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreTarget.ProtoReflect.Descriptor instead.
 func (*StoreTarget) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StoreTarget) GetStore() string {
@@ -3928,7 +4010,7 @@ type Names struct {
 
 func (x *Names) Reset() {
 	*x = Names{}
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3940,7 +4022,7 @@ func (x *Names) String() string {
 func (*Names) ProtoMessage() {}
 
 func (x *Names) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3953,7 +4035,7 @@ func (x *Names) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Names.ProtoReflect.Descriptor instead.
 func (*Names) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Names) GetDns() []string {
@@ -4006,7 +4088,7 @@ type Control struct {
 
 func (x *Control) Reset() {
 	*x = Control{}
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4018,7 +4100,7 @@ func (x *Control) String() string {
 func (*Control) ProtoMessage() {}
 
 func (x *Control) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4031,7 +4113,7 @@ func (x *Control) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Control.ProtoReflect.Descriptor instead.
 func (*Control) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Control) GetSuspended() bool {
@@ -4132,7 +4214,7 @@ type ClaimMoveRequest struct {
 
 func (x *ClaimMoveRequest) Reset() {
 	*x = ClaimMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4144,7 +4226,7 @@ func (x *ClaimMoveRequest) String() string {
 func (*ClaimMoveRequest) ProtoMessage() {}
 
 func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4157,7 +4239,7 @@ func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveRequest.ProtoReflect.Descriptor instead.
 func (*ClaimMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ClaimMoveRequest) GetNode() string {
@@ -4238,7 +4320,7 @@ type ClaimMoveResponse struct {
 
 func (x *ClaimMoveResponse) Reset() {
 	*x = ClaimMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4250,7 +4332,7 @@ func (x *ClaimMoveResponse) String() string {
 func (*ClaimMoveResponse) ProtoMessage() {}
 
 func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4263,7 +4345,7 @@ func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveResponse.ProtoReflect.Descriptor instead.
 func (*ClaimMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ClaimMoveResponse) GetClaim() string {
@@ -4309,7 +4391,7 @@ type IssueCertificateRequest struct {
 
 func (x *IssueCertificateRequest) Reset() {
 	*x = IssueCertificateRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4321,7 +4403,7 @@ func (x *IssueCertificateRequest) String() string {
 func (*IssueCertificateRequest) ProtoMessage() {}
 
 func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4334,7 +4416,7 @@ func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateRequest.ProtoReflect.Descriptor instead.
 func (*IssueCertificateRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *IssueCertificateRequest) GetClaim() string {
@@ -4389,7 +4471,7 @@ type IssueCertificateResponse struct {
 
 func (x *IssueCertificateResponse) Reset() {
 	*x = IssueCertificateResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4401,7 +4483,7 @@ func (x *IssueCertificateResponse) String() string {
 func (*IssueCertificateResponse) ProtoMessage() {}
 
 func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4414,7 +4496,7 @@ func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateResponse.ProtoReflect.Descriptor instead.
 func (*IssueCertificateResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *IssueCertificateResponse) GetChain() [][]byte {
@@ -4458,7 +4540,7 @@ type RequestProofsRequest struct {
 
 func (x *RequestProofsRequest) Reset() {
 	*x = RequestProofsRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4470,7 +4552,7 @@ func (x *RequestProofsRequest) String() string {
 func (*RequestProofsRequest) ProtoMessage() {}
 
 func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4483,7 +4565,7 @@ func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsRequest.ProtoReflect.Descriptor instead.
 func (*RequestProofsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RequestProofsRequest) GetClaim() string {
@@ -4527,7 +4609,7 @@ type RequestProofsResponse struct {
 
 func (x *RequestProofsResponse) Reset() {
 	*x = RequestProofsResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4539,7 +4621,7 @@ func (x *RequestProofsResponse) String() string {
 func (*RequestProofsResponse) ProtoMessage() {}
 
 func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4552,7 +4634,7 @@ func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsResponse.ProtoReflect.Descriptor instead.
 func (*RequestProofsResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RequestProofsResponse) GetTasks() []string {
@@ -4585,7 +4667,7 @@ type ProofTask struct {
 
 func (x *ProofTask) Reset() {
 	*x = ProofTask{}
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4597,7 +4679,7 @@ func (x *ProofTask) String() string {
 func (*ProofTask) ProtoMessage() {}
 
 func (x *ProofTask) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4610,7 +4692,7 @@ func (x *ProofTask) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofTask.ProtoReflect.Descriptor instead.
 func (*ProofTask) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ProofTask) GetTask() string {
@@ -4667,7 +4749,7 @@ type IssueProbeRequest struct {
 
 func (x *IssueProbeRequest) Reset() {
 	*x = IssueProbeRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4679,7 +4761,7 @@ func (x *IssueProbeRequest) String() string {
 func (*IssueProbeRequest) ProtoMessage() {}
 
 func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4692,7 +4774,7 @@ func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeRequest.ProtoReflect.Descriptor instead.
 func (*IssueProbeRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *IssueProbeRequest) GetTask() string {
@@ -4720,7 +4802,7 @@ type IssueProbeResponse struct {
 
 func (x *IssueProbeResponse) Reset() {
 	*x = IssueProbeResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4732,7 +4814,7 @@ func (x *IssueProbeResponse) String() string {
 func (*IssueProbeResponse) ProtoMessage() {}
 
 func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4745,7 +4827,7 @@ func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeResponse.ProtoReflect.Descriptor instead.
 func (*IssueProbeResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *IssueProbeResponse) GetChain() [][]byte {
@@ -4780,7 +4862,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4792,7 +4874,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4805,7 +4887,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Proof) GetPort() *Port {
@@ -4896,7 +4978,7 @@ type ReportProofRequest struct {
 
 func (x *ReportProofRequest) Reset() {
 	*x = ReportProofRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4908,7 +4990,7 @@ func (x *ReportProofRequest) String() string {
 func (*ReportProofRequest) ProtoMessage() {}
 
 func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4921,7 +5003,7 @@ func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofRequest.ProtoReflect.Descriptor instead.
 func (*ReportProofRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReportProofRequest) GetTask() string {
@@ -4947,7 +5029,7 @@ type ReportProofResponse struct {
 
 func (x *ReportProofResponse) Reset() {
 	*x = ReportProofResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4959,7 +5041,7 @@ func (x *ReportProofResponse) String() string {
 func (*ReportProofResponse) ProtoMessage() {}
 
 func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4972,7 +5054,7 @@ func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofResponse.ProtoReflect.Descriptor instead.
 func (*ReportProofResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
 }
 
 // ProofResult tells the node what a neighbour saw.
@@ -4986,7 +5068,7 @@ type ProofResult struct {
 
 func (x *ProofResult) Reset() {
 	*x = ProofResult{}
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5080,7 @@ func (x *ProofResult) String() string {
 func (*ProofResult) ProtoMessage() {}
 
 func (x *ProofResult) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5093,7 @@ func (x *ProofResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofResult.ProtoReflect.Descriptor instead.
 func (*ProofResult) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ProofResult) GetTask() string {
@@ -5048,7 +5130,7 @@ type ReportMoveRequest struct {
 
 func (x *ReportMoveRequest) Reset() {
 	*x = ReportMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5142,7 @@ func (x *ReportMoveRequest) String() string {
 func (*ReportMoveRequest) ProtoMessage() {}
 
 func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,7 +5155,7 @@ func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveRequest.ProtoReflect.Descriptor instead.
 func (*ReportMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReportMoveRequest) GetClaim() string {
@@ -5151,7 +5233,7 @@ type MoveStep struct {
 
 func (x *MoveStep) Reset() {
 	*x = MoveStep{}
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5163,7 +5245,7 @@ func (x *MoveStep) String() string {
 func (*MoveStep) ProtoMessage() {}
 
 func (x *MoveStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5176,7 +5258,7 @@ func (x *MoveStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveStep.ProtoReflect.Descriptor instead.
 func (*MoveStep) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MoveStep) GetName() string {
@@ -5209,7 +5291,7 @@ type ReportMoveResponse struct {
 
 func (x *ReportMoveResponse) Reset() {
 	*x = ReportMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5221,7 +5303,7 @@ func (x *ReportMoveResponse) String() string {
 func (*ReportMoveResponse) ProtoMessage() {}
 
 func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5234,7 +5316,7 @@ func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveResponse.ProtoReflect.Descriptor instead.
 func (*ReportMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
 }
 
 // ReportInventoryRequest is everything the node's scan sees now.
@@ -5247,7 +5329,7 @@ type ReportInventoryRequest struct {
 
 func (x *ReportInventoryRequest) Reset() {
 	*x = ReportInventoryRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5259,7 +5341,7 @@ func (x *ReportInventoryRequest) String() string {
 func (*ReportInventoryRequest) ProtoMessage() {}
 
 func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5272,7 +5354,7 @@ func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryRequest.ProtoReflect.Descriptor instead.
 func (*ReportInventoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReportInventoryRequest) GetFound() []*FoundCertificate {
@@ -5300,7 +5382,7 @@ type FoundCertificate struct {
 
 func (x *FoundCertificate) Reset() {
 	*x = FoundCertificate{}
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5312,7 +5394,7 @@ func (x *FoundCertificate) String() string {
 func (*FoundCertificate) ProtoMessage() {}
 
 func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5325,7 +5407,7 @@ func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundCertificate.ProtoReflect.Descriptor instead.
 func (*FoundCertificate) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FoundCertificate) GetDer() []byte {
@@ -5386,7 +5468,7 @@ type ReportInventoryResponse struct {
 
 func (x *ReportInventoryResponse) Reset() {
 	*x = ReportInventoryResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5398,7 +5480,7 @@ func (x *ReportInventoryResponse) String() string {
 func (*ReportInventoryResponse) ProtoMessage() {}
 
 func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5411,7 +5493,7 @@ func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryResponse.ProtoReflect.Descriptor instead.
 func (*ReportInventoryResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{54}
 }
 
 var File_agent_v1_agent_proto protoreflect.FileDescriptor
@@ -5430,7 +5512,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x04mode\x18\a \x01(\x0e2\x12.csm.agent.v1.ModeR\x04mode\x120\n" +
 	"\x05clock\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x05clock\x12\x1b\n" +
 	"\x04hold\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x04hold\x127\n" +
-	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\xc8\t\n" +
+	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\x9d\n" +
+	"\n" +
 	"\rInstanceFacts\x12*\n" +
 	"\fcluster_name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\vclusterName\x12\x1f\n" +
 	"\ahost_id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06hostId\x12(\n" +
@@ -5463,7 +5546,14 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x06reload\x18\x96\x01 \x01(\v2\x19.csm.agent.v1.ReloadFactsR\x06reload\x12+\n" +
 	"\flink_sources\x18- \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\vlinkSources\x12;\n" +
 	"\tmigration\x18\xa0\x01 \x01(\v2\x1c.csm.agent.v1.MigrationFactsR\tmigration\x12;\n" +
-	"\vobservation\x18o \x01(\v2\x19.csm.agent.v1.ObservationR\vobservation\"\xaa\x01\n" +
+	"\vobservation\x18o \x01(\v2\x19.csm.agent.v1.ObservationR\vobservation\x12S\n" +
+	"\x11port_certificates\x18\xbe\x01 \x03(\v2\x1d.csm.agent.v1.PortCertificateB\x06\xea\xe0\x18\x02\x10\bR\x10portCertificates\"\xbb\x01\n" +
+	"\x0fPortCertificate\x12\x12\n" +
+	"\x04port\x18\x01 \x01(\rR\x04port\x12 \n" +
+	"\aservice\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b R\aservice\x129\n" +
+	"\n" +
+	"not_before\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tnotBefore\x127\n" +
+	"\tnot_after\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\bnotAfter\"\xaa\x01\n" +
 	"\vReloadFacts\x12\x18\n" +
 	"\x03way\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x03way\x121\n" +
 	"\x06within\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06within\x12\x1c\n" +
@@ -5958,7 +6048,7 @@ func file_agent_v1_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_agent_v1_agent_proto_goTypes = []any{
 	(Mode)(0),                            // 0: csm.agent.v1.Mode
 	(StoreFormat)(0),                     // 1: csm.agent.v1.StoreFormat
@@ -5971,207 +6061,211 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(MoveOutcome)(0),                     // 8: csm.agent.v1.MoveOutcome
 	(*AgentFacts)(nil),                   // 9: csm.agent.v1.AgentFacts
 	(*InstanceFacts)(nil),                // 10: csm.agent.v1.InstanceFacts
-	(*ReloadFacts)(nil),                  // 11: csm.agent.v1.ReloadFacts
-	(*LinkFacts)(nil),                    // 12: csm.agent.v1.LinkFacts
-	(*LinkOrders)(nil),                   // 13: csm.agent.v1.LinkOrders
-	(*PeerGroup)(nil),                    // 14: csm.agent.v1.PeerGroup
-	(*RingView)(nil),                     // 15: csm.agent.v1.RingView
-	(*RingMember)(nil),                   // 16: csm.agent.v1.RingMember
-	(*TLSSection)(nil),                   // 17: csm.agent.v1.TLSSection
-	(*JMXFacts)(nil),                     // 18: csm.agent.v1.JMXFacts
-	(*ClientFacts)(nil),                  // 19: csm.agent.v1.ClientFacts
-	(*SeenClient)(nil),                   // 20: csm.agent.v1.SeenClient
-	(*HealthFacts)(nil),                  // 21: csm.agent.v1.HealthFacts
-	(*Placement)(nil),                    // 22: csm.agent.v1.Placement
-	(*RangeProbe)(nil),                   // 23: csm.agent.v1.RangeProbe
-	(*ProbeAnswer)(nil),                  // 24: csm.agent.v1.ProbeAnswer
-	(*Work)(nil),                         // 25: csm.agent.v1.Work
-	(*PlaintextClient)(nil),              // 26: csm.agent.v1.PlaintextClient
-	(*Finding)(nil),                      // 27: csm.agent.v1.Finding
-	(*Port)(nil),                         // 28: csm.agent.v1.Port
-	(*StoreFacts)(nil),                   // 29: csm.agent.v1.StoreFacts
-	(*JoinRequest)(nil),                  // 30: csm.agent.v1.JoinRequest
-	(*Possession)(nil),                   // 31: csm.agent.v1.Possession
-	(*JoinResponse)(nil),                 // 32: csm.agent.v1.JoinResponse
-	(*RenewIdentityRequest)(nil),         // 33: csm.agent.v1.RenewIdentityRequest
-	(*RenewIdentityResponse)(nil),        // 34: csm.agent.v1.RenewIdentityResponse
-	(*SyncRequest)(nil),                  // 35: csm.agent.v1.SyncRequest
-	(*Hello)(nil),                        // 36: csm.agent.v1.Hello
-	(*Report)(nil),                       // 37: csm.agent.v1.Report
-	(*SyncResponse)(nil),                 // 38: csm.agent.v1.SyncResponse
-	(*Target)(nil),                       // 39: csm.agent.v1.Target
-	(*Frozen)(nil),                       // 40: csm.agent.v1.Frozen
-	(*StoreTarget)(nil),                  // 41: csm.agent.v1.StoreTarget
-	(*Names)(nil),                        // 42: csm.agent.v1.Names
-	(*Control)(nil),                      // 43: csm.agent.v1.Control
-	(*ClaimMoveRequest)(nil),             // 44: csm.agent.v1.ClaimMoveRequest
-	(*ClaimMoveResponse)(nil),            // 45: csm.agent.v1.ClaimMoveResponse
-	(*IssueCertificateRequest)(nil),      // 46: csm.agent.v1.IssueCertificateRequest
-	(*IssueCertificateResponse)(nil),     // 47: csm.agent.v1.IssueCertificateResponse
-	(*RequestProofsRequest)(nil),         // 48: csm.agent.v1.RequestProofsRequest
-	(*RequestProofsResponse)(nil),        // 49: csm.agent.v1.RequestProofsResponse
-	(*ProofTask)(nil),                    // 50: csm.agent.v1.ProofTask
-	(*IssueProbeRequest)(nil),            // 51: csm.agent.v1.IssueProbeRequest
-	(*IssueProbeResponse)(nil),           // 52: csm.agent.v1.IssueProbeResponse
-	(*Proof)(nil),                        // 53: csm.agent.v1.Proof
-	(*ReportProofRequest)(nil),           // 54: csm.agent.v1.ReportProofRequest
-	(*ReportProofResponse)(nil),          // 55: csm.agent.v1.ReportProofResponse
-	(*ProofResult)(nil),                  // 56: csm.agent.v1.ProofResult
-	(*ReportMoveRequest)(nil),            // 57: csm.agent.v1.ReportMoveRequest
-	(*MoveStep)(nil),                     // 58: csm.agent.v1.MoveStep
-	(*ReportMoveResponse)(nil),           // 59: csm.agent.v1.ReportMoveResponse
-	(*ReportInventoryRequest)(nil),       // 60: csm.agent.v1.ReportInventoryRequest
-	(*FoundCertificate)(nil),             // 61: csm.agent.v1.FoundCertificate
-	(*ReportInventoryResponse)(nil),      // 62: csm.agent.v1.ReportInventoryResponse
-	(*timestamppb.Timestamp)(nil),        // 63: google.protobuf.Timestamp
-	(*ControllerChoice)(nil),             // 64: csm.agent.v1.ControllerChoice
-	(*MigrationFacts)(nil),               // 65: csm.agent.v1.MigrationFacts
-	(*Observation)(nil),                  // 66: csm.agent.v1.Observation
-	(*durationpb.Duration)(nil),          // 67: google.protobuf.Duration
-	(*Controllers)(nil),                  // 68: csm.agent.v1.Controllers
-	(*MigrationTarget)(nil),              // 69: csm.agent.v1.MigrationTarget
-	(*UsageTarget)(nil),                  // 70: csm.agent.v1.UsageTarget
-	(*ProtectionTarget)(nil),             // 71: csm.agent.v1.ProtectionTarget
-	(*Signing)(nil),                      // 72: csm.agent.v1.Signing
-	(*PlaceOrderRequest)(nil),            // 73: csm.agent.v1.PlaceOrderRequest
-	(*ReportSecurityEventsRequest)(nil),  // 74: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 75: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 76: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 77: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 78: csm.agent.v1.GetRingLoginRequest
-	(*PlaceOrderResponse)(nil),           // 79: csm.agent.v1.PlaceOrderResponse
-	(*ReportSecurityEventsResponse)(nil), // 80: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 81: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 82: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 83: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 84: csm.agent.v1.GetRingLoginResponse
+	(*PortCertificate)(nil),              // 11: csm.agent.v1.PortCertificate
+	(*ReloadFacts)(nil),                  // 12: csm.agent.v1.ReloadFacts
+	(*LinkFacts)(nil),                    // 13: csm.agent.v1.LinkFacts
+	(*LinkOrders)(nil),                   // 14: csm.agent.v1.LinkOrders
+	(*PeerGroup)(nil),                    // 15: csm.agent.v1.PeerGroup
+	(*RingView)(nil),                     // 16: csm.agent.v1.RingView
+	(*RingMember)(nil),                   // 17: csm.agent.v1.RingMember
+	(*TLSSection)(nil),                   // 18: csm.agent.v1.TLSSection
+	(*JMXFacts)(nil),                     // 19: csm.agent.v1.JMXFacts
+	(*ClientFacts)(nil),                  // 20: csm.agent.v1.ClientFacts
+	(*SeenClient)(nil),                   // 21: csm.agent.v1.SeenClient
+	(*HealthFacts)(nil),                  // 22: csm.agent.v1.HealthFacts
+	(*Placement)(nil),                    // 23: csm.agent.v1.Placement
+	(*RangeProbe)(nil),                   // 24: csm.agent.v1.RangeProbe
+	(*ProbeAnswer)(nil),                  // 25: csm.agent.v1.ProbeAnswer
+	(*Work)(nil),                         // 26: csm.agent.v1.Work
+	(*PlaintextClient)(nil),              // 27: csm.agent.v1.PlaintextClient
+	(*Finding)(nil),                      // 28: csm.agent.v1.Finding
+	(*Port)(nil),                         // 29: csm.agent.v1.Port
+	(*StoreFacts)(nil),                   // 30: csm.agent.v1.StoreFacts
+	(*JoinRequest)(nil),                  // 31: csm.agent.v1.JoinRequest
+	(*Possession)(nil),                   // 32: csm.agent.v1.Possession
+	(*JoinResponse)(nil),                 // 33: csm.agent.v1.JoinResponse
+	(*RenewIdentityRequest)(nil),         // 34: csm.agent.v1.RenewIdentityRequest
+	(*RenewIdentityResponse)(nil),        // 35: csm.agent.v1.RenewIdentityResponse
+	(*SyncRequest)(nil),                  // 36: csm.agent.v1.SyncRequest
+	(*Hello)(nil),                        // 37: csm.agent.v1.Hello
+	(*Report)(nil),                       // 38: csm.agent.v1.Report
+	(*SyncResponse)(nil),                 // 39: csm.agent.v1.SyncResponse
+	(*Target)(nil),                       // 40: csm.agent.v1.Target
+	(*Frozen)(nil),                       // 41: csm.agent.v1.Frozen
+	(*StoreTarget)(nil),                  // 42: csm.agent.v1.StoreTarget
+	(*Names)(nil),                        // 43: csm.agent.v1.Names
+	(*Control)(nil),                      // 44: csm.agent.v1.Control
+	(*ClaimMoveRequest)(nil),             // 45: csm.agent.v1.ClaimMoveRequest
+	(*ClaimMoveResponse)(nil),            // 46: csm.agent.v1.ClaimMoveResponse
+	(*IssueCertificateRequest)(nil),      // 47: csm.agent.v1.IssueCertificateRequest
+	(*IssueCertificateResponse)(nil),     // 48: csm.agent.v1.IssueCertificateResponse
+	(*RequestProofsRequest)(nil),         // 49: csm.agent.v1.RequestProofsRequest
+	(*RequestProofsResponse)(nil),        // 50: csm.agent.v1.RequestProofsResponse
+	(*ProofTask)(nil),                    // 51: csm.agent.v1.ProofTask
+	(*IssueProbeRequest)(nil),            // 52: csm.agent.v1.IssueProbeRequest
+	(*IssueProbeResponse)(nil),           // 53: csm.agent.v1.IssueProbeResponse
+	(*Proof)(nil),                        // 54: csm.agent.v1.Proof
+	(*ReportProofRequest)(nil),           // 55: csm.agent.v1.ReportProofRequest
+	(*ReportProofResponse)(nil),          // 56: csm.agent.v1.ReportProofResponse
+	(*ProofResult)(nil),                  // 57: csm.agent.v1.ProofResult
+	(*ReportMoveRequest)(nil),            // 58: csm.agent.v1.ReportMoveRequest
+	(*MoveStep)(nil),                     // 59: csm.agent.v1.MoveStep
+	(*ReportMoveResponse)(nil),           // 60: csm.agent.v1.ReportMoveResponse
+	(*ReportInventoryRequest)(nil),       // 61: csm.agent.v1.ReportInventoryRequest
+	(*FoundCertificate)(nil),             // 62: csm.agent.v1.FoundCertificate
+	(*ReportInventoryResponse)(nil),      // 63: csm.agent.v1.ReportInventoryResponse
+	(*timestamppb.Timestamp)(nil),        // 64: google.protobuf.Timestamp
+	(*ControllerChoice)(nil),             // 65: csm.agent.v1.ControllerChoice
+	(*MigrationFacts)(nil),               // 66: csm.agent.v1.MigrationFacts
+	(*Observation)(nil),                  // 67: csm.agent.v1.Observation
+	(*durationpb.Duration)(nil),          // 68: google.protobuf.Duration
+	(*Controllers)(nil),                  // 69: csm.agent.v1.Controllers
+	(*MigrationTarget)(nil),              // 70: csm.agent.v1.MigrationTarget
+	(*UsageTarget)(nil),                  // 71: csm.agent.v1.UsageTarget
+	(*ProtectionTarget)(nil),             // 72: csm.agent.v1.ProtectionTarget
+	(*Signing)(nil),                      // 73: csm.agent.v1.Signing
+	(*PlaceOrderRequest)(nil),            // 74: csm.agent.v1.PlaceOrderRequest
+	(*ReportSecurityEventsRequest)(nil),  // 75: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 76: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 77: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 78: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 79: csm.agent.v1.GetRingLoginRequest
+	(*PlaceOrderResponse)(nil),           // 80: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 81: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 82: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 83: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 84: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 85: csm.agent.v1.GetRingLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
-	63,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
-	64,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
-	27,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
-	17,  // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
-	17,  // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
-	18,  // 6: csm.agent.v1.InstanceFacts.jmx:type_name -> csm.agent.v1.JMXFacts
-	19,  // 7: csm.agent.v1.InstanceFacts.clients:type_name -> csm.agent.v1.ClientFacts
-	15,  // 8: csm.agent.v1.InstanceFacts.ring:type_name -> csm.agent.v1.RingView
-	12,  // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
-	21,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
-	11,  // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
-	65,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
-	66,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
-	67,  // 14: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
-	63,  // 15: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
-	63,  // 16: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
-	63,  // 17: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
-	5,   // 18: csm.agent.v1.LinkOrders.method:type_name -> csm.agent.v1.LinkMethod
-	14,  // 19: csm.agent.v1.LinkOrders.groups:type_name -> csm.agent.v1.PeerGroup
-	16,  // 20: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
-	6,   // 21: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
-	26,  // 22: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
-	63,  // 23: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
-	20,  // 24: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
-	63,  // 25: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
-	23,  // 26: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
-	25,  // 27: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
-	22,  // 28: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
-	24,  // 29: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
-	3,   // 30: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
-	1,   // 31: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	63,  // 32: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
-	2,   // 33: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
-	28,  // 34: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
-	42,  // 35: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	63,  // 36: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	9,   // 37: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 38: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
-	31,  // 39: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
-	42,  // 40: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
-	36,  // 41: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
-	37,  // 42: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
-	9,   // 43: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 44: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
-	29,  // 45: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
-	9,   // 46: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 47: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
-	29,  // 48: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
-	39,  // 49: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
-	50,  // 50: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	56,  // 51: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
-	43,  // 52: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	68,  // 53: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	41,  // 54: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	40,  // 55: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	63,  // 56: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	13,  // 57: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
-	69,  // 58: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	70,  // 59: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	71,  // 60: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
-	63,  // 61: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	63,  // 62: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	42,  // 63: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	63,  // 64: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	7,   // 65: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	72,  // 66: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
-	63,  // 67: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	7,   // 68: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	63,  // 69: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	63,  // 70: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	28,  // 71: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	28,  // 72: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	63,  // 73: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	28,  // 74: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,   // 75: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	67,  // 76: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	63,  // 77: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	53,  // 78: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	53,  // 79: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	8,   // 80: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	29,  // 81: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	53,  // 82: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	67,  // 83: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	58,  // 84: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	63,  // 85: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	63,  // 86: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	61,  // 87: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	30,  // 88: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	33,  // 89: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	35,  // 90: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	44,  // 91: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	46,  // 92: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	73,  // 93: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
-	48,  // 94: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	51,  // 95: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	54,  // 96: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	57,  // 97: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	74,  // 98: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	75,  // 99: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	60,  // 100: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	76,  // 101: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	77,  // 102: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	78,  // 103: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	32,  // 104: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	34,  // 105: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	38,  // 106: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	45,  // 107: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	47,  // 108: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	79,  // 109: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
-	49,  // 110: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	52,  // 111: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	55,  // 112: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	59,  // 113: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	80,  // 114: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	81,  // 115: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	62,  // 116: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	82,  // 117: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	83,  // 118: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	84,  // 119: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	104, // [104:120] is the sub-list for method output_type
-	88,  // [88:104] is the sub-list for method input_type
-	88,  // [88:88] is the sub-list for extension type_name
-	88,  // [88:88] is the sub-list for extension extendee
-	0,   // [0:88] is the sub-list for field type_name
+	64,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
+	65,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
+	28,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
+	18,  // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
+	18,  // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
+	19,  // 6: csm.agent.v1.InstanceFacts.jmx:type_name -> csm.agent.v1.JMXFacts
+	20,  // 7: csm.agent.v1.InstanceFacts.clients:type_name -> csm.agent.v1.ClientFacts
+	16,  // 8: csm.agent.v1.InstanceFacts.ring:type_name -> csm.agent.v1.RingView
+	13,  // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
+	22,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
+	12,  // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
+	66,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
+	67,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
+	11,  // 14: csm.agent.v1.InstanceFacts.port_certificates:type_name -> csm.agent.v1.PortCertificate
+	64,  // 15: csm.agent.v1.PortCertificate.not_before:type_name -> google.protobuf.Timestamp
+	64,  // 16: csm.agent.v1.PortCertificate.not_after:type_name -> google.protobuf.Timestamp
+	68,  // 17: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
+	64,  // 18: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
+	64,  // 19: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
+	64,  // 20: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
+	5,   // 21: csm.agent.v1.LinkOrders.method:type_name -> csm.agent.v1.LinkMethod
+	15,  // 22: csm.agent.v1.LinkOrders.groups:type_name -> csm.agent.v1.PeerGroup
+	17,  // 23: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
+	6,   // 24: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
+	27,  // 25: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
+	64,  // 26: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
+	21,  // 27: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
+	64,  // 28: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
+	24,  // 29: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
+	26,  // 30: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
+	23,  // 31: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
+	25,  // 32: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
+	3,   // 33: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
+	1,   // 34: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
+	64,  // 35: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	2,   // 36: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
+	29,  // 37: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
+	43,  // 38: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
+	64,  // 39: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	9,   // 40: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 41: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
+	32,  // 42: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
+	43,  // 43: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
+	37,  // 44: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
+	38,  // 45: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
+	9,   // 46: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 47: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
+	30,  // 48: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
+	9,   // 49: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 50: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
+	30,  // 51: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
+	40,  // 52: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
+	51,  // 53: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
+	57,  // 54: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	44,  // 55: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
+	69,  // 56: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	42,  // 57: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	41,  // 58: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	64,  // 59: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	14,  // 60: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
+	70,  // 61: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	71,  // 62: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
+	72,  // 63: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	64,  // 64: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	64,  // 65: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	43,  // 66: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	64,  // 67: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	7,   // 68: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	73,  // 69: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
+	64,  // 70: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	7,   // 71: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	64,  // 72: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	64,  // 73: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	29,  // 74: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	29,  // 75: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	64,  // 76: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	29,  // 77: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 78: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	68,  // 79: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	64,  // 80: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	54,  // 81: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	54,  // 82: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 83: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	30,  // 84: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	54,  // 85: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	68,  // 86: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	59,  // 87: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	64,  // 88: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	64,  // 89: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	62,  // 90: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	31,  // 91: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	34,  // 92: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	36,  // 93: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	45,  // 94: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	47,  // 95: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	74,  // 96: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
+	49,  // 97: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	52,  // 98: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	55,  // 99: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	58,  // 100: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	75,  // 101: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	76,  // 102: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	61,  // 103: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	77,  // 104: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	78,  // 105: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	79,  // 106: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	33,  // 107: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	35,  // 108: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	39,  // 109: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	46,  // 110: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	48,  // 111: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	80,  // 112: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	50,  // 113: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	53,  // 114: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	56,  // 115: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	60,  // 116: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	81,  // 117: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	82,  // 118: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	63,  // 119: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	83,  // 120: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	84,  // 121: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	85,  // 122: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	107, // [107:123] is the sub-list for method output_type
+	91,  // [91:107] is the sub-list for method input_type
+	91,  // [91:91] is the sub-list for extension type_name
+	91,  // [91:91] is the sub-list for extension extendee
+	0,   // [0:91] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -6185,14 +6279,14 @@ func file_agent_v1_agent_proto_init() {
 	file_agent_v1_migration_proto_init()
 	file_agent_v1_observation_proto_init()
 	file_agent_v1_order_proto_init()
-	file_agent_v1_agent_proto_msgTypes[21].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[22].OneofWrappers = []any{
 		(*JoinRequest_Possession)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[26].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[27].OneofWrappers = []any{
 		(*SyncRequest_Hello)(nil),
 		(*SyncRequest_Report)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[29].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[30].OneofWrappers = []any{
 		(*SyncResponse_Target)(nil),
 		(*SyncResponse_ProofTask)(nil),
 		(*SyncResponse_ProofResult)(nil),
@@ -6205,7 +6299,7 @@ func file_agent_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_agent_proto_rawDesc), len(file_agent_v1_agent_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   54,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
