@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node"
 	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
+	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
@@ -279,11 +280,11 @@ func (d *doctor) known(instance string, s nodestatus.Status) {
 // keeps its links after its certificate expires, but no peer would accept it after a restart.
 func (d *doctor) leaf(instance string, s *cassandra.Store, running bool) {
 	name := instance + " certificate " + s.Name
-	keys, _, err := readPair(s)
+	keys, anchors, err := readPair(s)
 	if err != nil || keys == nil || len(keys.Chain) == 0 {
 		return // the agent and inspect report a missing or unreadable store
 	}
-	end := keys.Leaf().NotAfter
+	end := servedchain.End(keys.Chain, append(s.Company.Roots(), anchors...))
 	left, floor := end.Sub(d.now), repairFloor(s, keys)
 	switch {
 	case running && left < min(24*time.Hour, floor):

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/probe"
+	"github.com/cassandra-security-manager/csm/internal/servedchain"
 )
 
 // ClientCertificate returns what the agent presents to a port of the store's kind. That is the store's certificate, unless
@@ -30,4 +32,18 @@ func (p pair) clientCertificate(s *cassandra.Store, now time.Time) *tls.Certific
 
 func (p pair) servedRoots(s *cassandra.Store) []*x509.Certificate {
 	return slices.Concat(p.anchors, s.Company.Roots())
+}
+
+// isServedIn reports whether a probe saw the pair's leaf in a chain that lasts as long as the pair's. A renewed intermediate
+// changes no leaf.
+func (p pair) isServedIn(r probe.Result, s *cassandra.Store) bool {
+	if r.Served != p.leaf() {
+		return false
+	}
+	if p.key == nil || len(r.Chain) == 0 {
+		return true
+	}
+
+	roots := p.servedRoots(s)
+	return !servedchain.End(r.Chain, roots).Before(servedchain.End(p.key.Chain, roots))
 }

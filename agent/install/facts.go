@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/internal/peerca"
+	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -51,7 +52,7 @@ func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 	}
 	if disk.key != nil && disk.key.Leaf() != nil {
 		l := disk.leaf()
-		f.LeafSha256, f.NotAfter = l[:], timestamppb.New(disk.key.Leaf().NotAfter)
+		f.LeafSha256, f.NotAfter = l[:], timestamppb.New(servedchain.End(disk.key.Chain, disk.servedRoots(s)))
 	}
 	for n, a := range disk.anchors {
 		if n == 256 { // the protocol's limit

@@ -89,7 +89,7 @@ func (t *transaction) shows(ctx context.Context, p pair) bool {
 			Local:       localFor(t.site.Instance, port),
 			Certificate: with.clientCertificate(t.site.Store, t.i.o.Now()), Roots: p.servedRoots(t.site.Store),
 			ExpectLeaf: p.leaf(), Now: t.i.o.Now})
-		if r.Served != p.leaf() {
+		if !p.isServedIn(r, t.site.Store) {
 			return false
 		}
 	}

@@ -29,6 +29,9 @@ func (t *transaction) probe(ctx context.Context, port cassandra.Port, with pair,
 			return probe.Result{}, err
 		}
 		r := t.i.o.Probe(ctx, q)
+		if r.Accepted && r.Served == with.leaf() && !with.isServedIn(r, t.site.Store) {
+			r.Verdict, r.Detail = agentv1.Verdict_VERDICT_WRONG_LEAF, "served the leaf with its previous chain"
+		}
 		switch r.Verdict {
 		case agentv1.Verdict_VERDICT_UNKNOWN, agentv1.Verdict_VERDICT_DOWN:
 		case agentv1.Verdict_VERDICT_WRONG_LEAF:

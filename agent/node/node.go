@@ -551,6 +551,9 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	n.mu.Lock()
 	f.Ring, f.Health, f.Clients, f.Migration.Links = n.ring.view, n.health.facts, n.health.clients, n.health.links
 	f.Migration.Proofs = n.proofFacts()
+	if listing := n.listeners.listing; listing != nil {
+		f.PortCertificates = listing.Certificates()
+	}
 	for _, finding := range append(n.selfCheckFindings(), n.health.finding, n.auditFinding) {
 		if finding != nil && len(f.Findings) < 99 {
 			f.Findings = append(f.Findings, finding)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -44,6 +45,7 @@ var companions = []struct {
 type Listener struct {
 	Address netip.AddrPort
 	listener.Result
+	Validity
 }
 
 // Listing holds the listeners of one Cassandra.
@@ -61,7 +63,8 @@ type Listeners struct {
 // A socket has the zero Result until it is tried.
 type socket struct {
 	listener.Result
-	owner owner
+	validity Validity
+	owner    owner
 	// companion is the program that owns the socket, or may own it.
 	companion listener.Service
 
@@ -104,7 +107,7 @@ func (l *Listeners) List(ctx context.Context, inst *cassandra.Instance, now time
 	var out Listing
 	for _, address := range all {
 		if s := l.sockets[address]; s.belongsToNode() {
-			out.Listeners = append(out.Listeners, Listener{address.Address, s.result()})
+			out.Listeners = append(out.Listeners, Listener{address.Address, s.result(), s.validity})
 		}
 	}
 	return out
@@ -242,13 +245,19 @@ func (s *socket) try(ctx context.Context, inst *cassandra.Instance, address neti
 
 	target := targetFor(inst, address)
 	target.Expected = cmp.Or(s.companion, target.Expected)
+	var served atomic.Pointer[[][]byte]
+	target.OnChain = func(chain [][]byte) { served.Store(&chain) }
+
 	result := listener.Try(ctx, target)
+	if chain := served.Load(); chain != nil { // silence renews no certificate
+		s.validity = validityOf(*chain)
+	}
 	if s.owner == theNode {
 		result.Service = cmp.Or(result.Service, target.Expected)
 	}
 
 	if result.Access != listener.Unknown {
-		s.Result, s.retry, s.next = result, 0, now.Add(rarelyEvery)
+		s.Result, s.retry, s.next = result, 0, now.Add(s.validity.pause(now))
 		return
 	}
 

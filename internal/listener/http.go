@@ -75,7 +75,7 @@ func (s site) get(ctx context.Context, path string) answer {
 	}
 
 	// Unlike a client, a transport follows no redirect. This one uses no proxy.
-	transport := &http.Transport{TLSClientConfig: anyServer(), DisableKeepAlives: true, MaxResponseHeaderBytes: maxBody}
+	transport := &http.Transport{TLSClientConfig: s.anyServer(), DisableKeepAlives: true, MaxResponseHeaderBytes: maxBody}
 	response, err := transport.RoundTrip(request)
 	if err != nil {
 		return answer{}

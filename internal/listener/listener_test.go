@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -91,6 +92,19 @@ func TestWebServersAreRecognisedByTheirAnswers(t *testing.T) {
 			target.JolokiaPath = c.path
 			expect(t, target, c.service, c.access)
 		})
+	}
+}
+
+func TestTheChainOfATLSPortIsPassedOn(t *testing.T) {
+	for _, clientAuth := range []tls.ClientAuthType{tls.NoClientCert, tls.RequireAnyClientCert} {
+		var got atomic.Int64
+		target := pages{}.start(t, &tls.Config{ClientAuth: clientAuth})
+		target.OnChain = func(chain [][]byte) { got.Store(int64(len(chain))) }
+
+		listener.Try(t.Context(), target)
+		if got.Load() != 1 {
+			t.Errorf("%s: got %d certificates, want 1", clientAuth, got.Load())
+		}
 	}
 }
 

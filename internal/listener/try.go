@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net"
@@ -33,6 +34,8 @@ type Target struct {
 	JolokiaPath string
 	// Timeout bounds the wait for an answer. A greeting that the port may ignore gets a fifth of it.
 	Timeout time.Duration
+	// OnChain, if not nil, gets each chain that the port serves, in DER. Another goroutine may call it.
+	OnChain func(chain [][]byte)
 }
 
 func (t Target) address() string { return net.JoinHostPort(t.Host, strconv.Itoa(int(t.Port))) }
@@ -42,8 +45,18 @@ func (t Target) dial(ctx context.Context) (net.Conn, error) {
 }
 
 // anyServer accepts each certificate, because an attempt sends no secret and asks only what a stranger gets.
-func anyServer() *tls.Config {
-	return &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}
+func (t Target) anyServer() *tls.Config {
+	return &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12,
+		VerifyPeerCertificate: func(chain [][]byte, _ [][]*x509.Certificate) error {
+			t.noteChain(chain)
+			return nil
+		}}
+}
+
+func (t Target) noteChain(chain [][]byte) {
+	if t.OnChain != nil && len(chain) > 0 {
+		t.OnChain(chain)
+	}
 }
 
 // Try recognises the service of a port, and tries it without a login.
@@ -60,6 +73,7 @@ func Try(ctx context.Context, t Target) Result {
 	}
 
 	port, err := t.probe(ctx)
+	t.noteChain(port.Chain)
 	switch {
 	case err != nil:
 		return unknown(NoConnection)
@@ -126,7 +140,7 @@ func (t Target) tryCQL(ctx context.Context, encrypted bool) Result {
 
 	o := cql.Options{Address: t.address()}
 	if encrypted {
-		o.TLS = anyServer()
+		o.TLS = t.anyServer()
 	}
 
 	conn, err := cql.Open(ctx, o)
@@ -145,7 +159,7 @@ func (t Target) tryJMX(ctx context.Context) (_ Result, found bool) {
 	ctx, cancel := context.WithTimeout(ctx, t.Timeout)
 	defer cancel()
 
-	registry := jmx.Registry{Host: t.Host, Port: t.Port, TLS: anyServer()}
+	registry := jmx.Registry{Host: t.Host, Port: t.Port, TLS: t.anyServer()}
 	connector, err := registry.Lookup(ctx)
 	if fault.HasReason(err, "jmx-tls") {
 		registry.Encrypted = true

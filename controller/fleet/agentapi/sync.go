@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -346,12 +347,13 @@ func (p *pusher) pushTarget(ctx context.Context) error {
 }
 
 // watchTarget wakes the stream when the node's target may have changed. That includes the revocation of one of the leaves,
-// which the target reports.
+// which the target reports, and that of a CA, after which a store orders again.
 func (p *pusher) watchTarget(leaves []string) {
 	if p.watches.target != nil {
 		p.watches.target.Close()
 	}
-	p.watches.target, p.leaves = p.s.Store.Watch(append(record.TargetSignals(p.x.Node), leaves...)...), leaves
+	signals := append(record.TargetSignals(p.x.Node), ledger.CARevocations)
+	p.watches.target, p.leaves = p.s.Store.Watch(append(signals, leaves...)...), leaves
 }
 
 // leafNames returns the resource names of the leaves in a node's stores.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
@@ -84,17 +85,27 @@ func (s *Service) terms(ctx context.Context, settings Settings) (t signer.Terms,
 	return t, nil
 }
 
+func (s *Service) termsOf(ctx context.Context, settings Settings, o Order) (signer.Terms, error) {
+	t, err := s.terms(ctx, settings)
+	if err == nil {
+		t.CSR, err = certificate.ParseRequest(o.CSR)
+	}
+	return t, err
+}
+
 // Receipt says what became of one certificate that a person returned.
 type Receipt struct {
 	// Node is empty if no order is for the certificate's key.
 	Node string
 	Leaf *x509.Certificate
+	// End is that of the whole chain if the certificate is accepted, and else the leaf's.
+	End time.Time
 	// Problems is empty if the certificate is accepted, or was before.
 	Problems []signer.Problem
 }
 
 // Receive matches certificates with an authority's orders by their keys, and records each as the order's answer. certs holds
-// leaves and CAs in any order.
+// leaves and CAs in any order. A renewed intermediate also answers for each installed certificate below it.
 func (s *Service) Receive(ctx context.Context, name string, certs []*x509.Certificate, actor string) (out []Receipt, _ error) {
 	settings, err := s.Settings(ctx, name)
 	if err != nil {
@@ -113,18 +124,26 @@ func (s *Service) Receive(ctx context.Context, name string, certs []*x509.Certif
 	}
 	isCA := func(c *x509.Certificate) bool { return (c.IsCA || certificate.SelfSigned(c)) && orderOf(c) < 0 }
 	cas := slices.DeleteFunc(slices.Clone(certs), func(c *x509.Certificate) bool { return !isCA(c) })
+	renewed, err := leavesRenewedBy(cas, all)
+	if err != nil {
+		return nil, err
+	}
 
+	certs = slices.Concat(certs, renewed)
 	for k, leaf := range certs {
 		if isCA(leaf) || slices.ContainsFunc(certs[:k], leaf.Equal) {
 			continue
 		}
 
-		r := Receipt{Leaf: leaf, Problems: []signer.Problem{{Message: "no order is for the key of this certificate",
+		r := Receipt{Leaf: leaf, End: leaf.NotAfter, Problems: []signer.Problem{{Message: "no order is for the key of this certificate",
 			Remedy: "have the CA sign a request of `csm ca orders " + resource.Last(name) + "`"}}}
 		if i := orderOf(leaf); i >= 0 {
-			r.Node = all[i].Node
-			if r.Problems, err = s.receive(ctx, settings, all[i], append([]*x509.Certificate{leaf}, cas...), actor); err != nil {
+			v, err := s.receive(ctx, settings, all[i], append([]*x509.Certificate{leaf}, cas...), actor)
+			if err != nil {
 				return nil, err
+			}
+			if r.Node, r.Problems = all[i].Node, v.Problems; len(v.Problems) == 0 {
+				r.End = v.End()
 			}
 		}
 		out = append(out, r)
@@ -133,7 +152,7 @@ func (s *Service) Receive(ctx context.Context, name string, certs []*x509.Certif
 }
 
 // receive is record for an answer that may be days old, so that its node may have lost the right to it.
-func (s *Service) receive(ctx context.Context, settings Settings, o Order, certs []*x509.Certificate, actor string) ([]signer.Problem, error) {
+func (s *Service) receive(ctx context.Context, settings Settings, o Order, certs []*x509.Certificate, actor string) (signer.Verdict, error) {
 	if o.State.IsUnanswered() {
 		if why, err := s.withdrawIfVoid(ctx, o, actor); err != nil || why != "" {
 			return refuseLate("withdrawn: " + why), err
@@ -142,37 +161,34 @@ func (s *Service) receive(ctx context.Context, settings Settings, o Order, certs
 	return s.record(ctx, settings, o.Name, certs, actor)
 }
 
-func refuseLate(state string) []signer.Problem {
-	return []signer.Problem{{Message: "the order is already " + state, Remedy: "revoke this certificate at the CA"}}
+func refuseLate(state string) signer.Verdict {
+	return signer.Verdict{Problems: []signer.Problem{{Message: "the order is already " + state, Remedy: "revoke this certificate at the CA"}}}
 }
 
-// record checks the answer to an order, and completes or stops the order. It returns the problems of the answer.
+// record checks the answer to an order, and completes or stops the order.
 func (s *Service) record(ctx context.Context, settings Settings, name string, certs []*x509.Certificate,
-	actor string) ([]signer.Problem, error) {
+	actor string) (signer.Verdict, error) {
 	o, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (Order, error) { return readOrder(ctx, q, name) })
 	if err != nil {
-		return nil, err
+		return signer.Verdict{}, err
 	}
 	if !o.State.IsUnanswered() {
 		if slices.ContainsFunc(certs, func(c *x509.Certificate) bool { sum := sha256.Sum256(c.Raw); return string(sum[:]) == string(o.Leaf) }) {
-			return nil, nil
+			return s.renewChain(ctx, settings, o, certs, actor)
 		}
 		return refuseLate(string(o.State)), nil
 	}
 
-	t, err := s.terms(ctx, settings)
+	t, err := s.termsOf(ctx, settings, o)
 	if err != nil {
-		return nil, err
-	}
-	if t.CSR, err = certificate.ParseRequest(o.CSR); err != nil {
-		return nil, err
+		return signer.Verdict{}, err
 	}
 
 	v := signer.Check(certs, t)
 	if len(v.Problems) == 0 {
 		err := s.complete(ctx, settings, o, v, actor)
 		if f := fault.From(err); f == nil || !slices.Contains([]fault.Code{fault.Refused, fault.Conflict, fault.Invalid}, f.Code) {
-			return nil, ignoreTried(err)
+			return v, ignoreTried(err)
 		}
 		v.Problems = []signer.Problem{{Message: fault.From(err).Message, Remedy: "have the request signed again, by a CA that is active in CSM"}}
 	}
@@ -186,7 +202,7 @@ func (s *Service) record(ctx context.Context, settings Settings, name string, ce
 		d := certificate.Describe(v.Leaf)
 		stop.Refused = clip.Ellipsis(fmt.Sprintf("SHA-256 %s, serial %.80s of %s", d.SHA256, d.Serial, d.Issuer), 1000)
 	}
-	return v.Problems, ignoreTried(s.Propose(ctx, o.Name, actor, "", stop))
+	return v, ignoreTried(s.Propose(ctx, o.Name, actor, "", stop))
 }
 
 func ignoreTried(err error) error {

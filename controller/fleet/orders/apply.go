@@ -167,6 +167,9 @@ func applyComplete(a *state.Apply, c *clusterv1.CompleteSignerOrder) (*clusterv1
 
 	leaf := ledger.Fingerprint(r)
 	if o.State == Issued && bytes.Equal(o.Leaf, leaf) {
+		if c.Chain != o.Chain && a.InForce(SchemaChains) {
+			return &clusterv1.Empty{}, applyRenewedChain(a, o, c)
+		}
 		a.Routine()
 		return &clusterv1.Empty{}, nil
 	}

@@ -87,11 +87,19 @@ func Clusters(ctx context.Context, q state.Querier) ([]string, error) {
 }
 
 // Roots returns, in DER, the roots of other CAs that a cluster's clients need: those that it has named or announced, and
-// those that a node still has a certificate under.
+// those that a node still has a certificate under. A revoked root stays only for such a node.
 func Roots(ctx context.Context, q state.Querier, cluster string) ([][]byte, error) {
 	c, err := ReadChoice(ctx, q, cluster)
 	if err != nil || c.Revision == 0 {
 		return nil, err
+	}
+
+	for _, name := range []*string{&c.Authority, &c.Announced} {
+		if isRevoked, err := hasRevokedRoot(ctx, q, *name); err != nil {
+			return nil, err
+		} else if isRevoked {
+			*name = ""
+		}
 	}
 
 	return state.Collect(ctx, q, state.Bytes, `SELECT DISTINCT i.certificate FROM signers g JOIN issuers i ON i.authority = g.name
@@ -99,6 +107,14 @@ func Roots(ctx context.Context, q state.Querier, cluster string) ([][]byte, erro
 			JOIN stores s ON s.node = o.node AND s.store = o.store AND o.leaf_sha256 IN (s.leaf_sha256, s.wanted_sha256)
 			WHERE o.cluster = ?2 AND o.authority = g.name AND `+isEnrolled+`))
 		ORDER BY i.sha256 LIMIT 16`, resource.Parent(cluster), cluster, c.Authority, c.Announced)
+}
+
+func hasRevokedRoot(ctx context.Context, q state.Querier, name string) (bool, error) {
+	if in, err := state.InForce(ctx, q, SchemaChains); !in || name == "" {
+		return false, err
+	}
+	ca, err := authority.InState(ctx, q, name)
+	return err == nil && pinnedRoot(ca).State == authority.Revoked, err
 }
 
 // CheckUnused refuses to take the peer CA from a cluster that uses another CA, if both ports would then share a keystore.

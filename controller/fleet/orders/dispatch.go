@@ -214,7 +214,7 @@ func (s *Service) advance(ctx context.Context, o Order, a signer.Answer) error {
 }
 
 func (s *Service) forwardRevocation(ctx context.Context, settings Settings, o Order) error {
-	chain, err := certificate.DecodePEM([]byte(o.Chain))
+	chain, err := o.certificates()
 	if err != nil {
 		return err
 	}

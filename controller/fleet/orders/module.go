@@ -19,6 +19,9 @@ const Schema = authority.SchemaSigners
 // SchemaWithdrawals lets the leader withdraw an order.
 const SchemaWithdrawals = 10090
 
+// SchemaChains lets the CAs of a chain decide whether a certificate is usable, and lets a renewed intermediate replace one.
+const SchemaChains = 10100
+
 // Signal wakes the leader's loop.
 const Signal = "system/orderSignals"
 
@@ -80,6 +83,8 @@ var (
 		Doc: "An order was rejected, got a wrong answer, or lost its answer."}
 	withdrawn = events.Type{Name: "order.withdraw", Severity: events.Low, Security: true,
 		Doc: "An unanswered order was withdrawn, because its node is no longer entitled to that certificate."}
+	chainRenewed = events.Type{Name: "order.renew-chain", Severity: events.Info,
+		Doc: "A node's certificate from a CA outside CSM got a chain that lasts longer."}
 	retried = events.Type{Name: "order.retry", Severity: events.Low, Doc: "Stopped orders were opened again."}
 	noted   = events.Type{Name: "order.revoke", Severity: events.Medium, Security: true,
 		Doc: "A revocation reached the CA outside CSM, or did not."}
@@ -88,7 +93,7 @@ var (
 		Doc: "A CA outside CSM was asked for a trial certificate, whose key CSM discarded."}
 
 	// Events lists the types of this package's audit events.
-	Events = []events.Type{signerSet, clusterSet, placed, issued, stopped, withdrawn, retried, noted, Tested}
+	Events = []events.Type{signerSet, clusterSet, placed, issued, stopped, withdrawn, chainRenewed, retried, noted, Tested}
 )
 
 // Module returns the tables and the commands of this package.
@@ -98,6 +103,7 @@ func Module() state.Module {
 		Migrations: []state.Migration{
 			{Number: Schema, SQL: schema, Opens: "certificates of CQL ports from another CA (csm ca set-signer)"},
 			{Number: SchemaWithdrawals, Opens: "withdrawal of orders that a node is no longer entitled to"},
+			{Number: SchemaChains, Opens: "renewed intermediates of another CA, and new orders once one of its CAs is revoked"},
 		},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Schema, applySetSigner)

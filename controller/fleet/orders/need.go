@@ -132,6 +132,9 @@ func readStore(ctx context.Context, q state.Querier, choice Choice, node, store 
 	if v.orders, err = selectOrders(ctx, q, `o.node = ? AND o.store = ?`, node, store); err != nil || choice.Authority == "" {
 		return v, err
 	}
+	if err := judgeChains(ctx, q, v.orders); err != nil {
+		return v, err
+	}
 	if v.settings, err = ReadSettings(ctx, q, choice.Authority); err != nil {
 		return v, err
 	}
@@ -218,9 +221,9 @@ func (n Need) signing() (*agentv1.Signing, error) {
 	}
 
 	if n.Install != nil {
-		chain, err := certificate.DecodePEM([]byte(n.Install.Chain))
+		chain, err := n.Install.certificates()
 		if err != nil {
-			return nil, fmt.Errorf("read the certificate of %s: %w", n.Install.Name, err)
+			return nil, err
 		}
 		g.Chain = certificate.Raw(chain)
 	}

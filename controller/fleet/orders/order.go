@@ -46,7 +46,7 @@ type Order struct {
 	Attempts int
 	Due      time.Time
 
-	// Leaf is the SHA-256 of the certificate. Chain is PEM, without the root. NotAfter is the end of the whole chain.
+	// Leaf is the SHA-256 of the certificate. Chain is PEM, without the root. NotAfter is the leaf's end, but the chain's in a Need.
 	Leaf        []byte
 	Chain, Weak string
 	NotAfter    time.Time
@@ -55,6 +55,8 @@ type Order struct {
 	// Revoked is the ledger's CRLReason, or -1.
 	Revoked    int
 	Revocation string
+	// isUnderRevokedCA is set only in a Need.
+	isUnderRevokedCA bool
 
 	// Installed is true if the store holds the certificate. StoreExpires is the end of what the store holds, or zero.
 	Installed    bool
@@ -65,8 +67,8 @@ type Order struct {
 	Revision   uint64
 }
 
-// IsRevoked reports whether the order's certificate is revoked in CSM.
-func (o Order) IsRevoked() bool { return o.Revoked >= 0 }
+// IsRevoked reports whether the order's certificate, or a CA above it, is revoked in CSM.
+func (o Order) IsRevoked() bool { return o.Revoked >= 0 || o.isUnderRevokedCA }
 
 // SQL conditions on the order o.
 const (

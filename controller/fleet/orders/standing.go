@@ -2,11 +2,13 @@ package orders
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -25,6 +27,26 @@ type Standing struct {
 	Shared []string
 	// Weak describes the weakest part of one installed chain, or is empty.
 	Weak string
+	// UnderRevoked have a chain with a revoked CA, whichever CA the cluster names now. RevokedCA is that of the first.
+	UnderRevoked []string
+	RevokedCA    *authority.Issuer
+}
+
+// noteRevoked adds a node if the chain of its order has a revoked CA. known caches the authorities.
+func (s *Standing) noteRevoked(ctx context.Context, q state.Querier, o Order, known map[string]*authority.Authority) (err error) {
+	if o.Authority == "" {
+		return nil
+	}
+	if known[o.Authority] == nil {
+		if known[o.Authority], err = authority.InState(ctx, q, o.Authority); err != nil {
+			return err
+		}
+	}
+
+	if revoked := revokedIn(known[o.Authority], o.Chain); revoked != nil {
+		s.UnderRevoked, s.RevokedCA = append(s.UnderRevoked, o.Node), cmp.Or(s.RevokedCA, revoked)
+	}
+	return nil
 }
 
 // ReadStanding reads the standing of a cluster.
@@ -41,14 +63,14 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 	}
 
 	type store struct {
-		node, authority, weak string
-		proven                []byte
-		isSeparate, isManaged bool
-		facts                 *agentv1.StoreFacts
+		node, authority, chain, weak string
+		proven                       []byte
+		isSeparate, isManaged        bool
+		facts                        *agentv1.StoreFacts
 	}
 	stores, err := state.Collect(ctx, q, func(r state.Scanner) (x store, _ error) {
-		return x, r.Scan(&x.node, state.Proto(&x.facts), &x.proven, &x.authority, &x.weak, &x.isManaged, &x.isSeparate)
-	}, `SELECT s.node, coalesce(s.facts, x''), s.proven_sha256, coalesce(o.authority, ''), coalesce(o.weak, ''),
+		return x, r.Scan(&x.node, state.Proto(&x.facts), &x.proven, &x.authority, &x.chain, &x.weak, &x.isManaged, &x.isSeparate)
+	}, `SELECT s.node, coalesce(s.facts, x''), s.proven_sha256, coalesce(o.authority, ''), coalesce(o.chain, ''), coalesce(o.weak, ''),
 		s.wanted_sha256 IS NOT NULL,
 		s.store = 'client' OR o.name IS NOT NULL OR EXISTS (SELECT 1 FROM stores p WHERE p.node = s.node AND p.store = 'peers')
 		FROM stores s LEFT JOIN signer_orders o ON o.node = s.node AND o.store = s.store AND o.leaf_sha256 = s.leaf_sha256
@@ -57,10 +79,13 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 		return s, fmt.Errorf("read the stores of %s: %w", cluster, err)
 	}
 
-	able := map[string]bool{}
+	able, cas := map[string]bool{}, map[string]*authority.Authority{}
 	for _, x := range stores {
 		if _, enrolled := slices.BinarySearch(s.Nodes, x.node); !enrolled {
 			continue
+		}
+		if err := s.noteRevoked(ctx, q, Order{Node: x.node, Authority: x.authority, Chain: x.chain}, cas); err != nil {
+			return s, err
 		}
 		if trustsAny(x.facts, s.Roots) {
 			s.Trusting = append(s.Trusting, x.node)

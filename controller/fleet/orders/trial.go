@@ -24,6 +24,8 @@ type Trial struct {
 	Notes    []string
 	// Leaf is nil unless the CA has signed.
 	Leaf *x509.Certificate
+	// End is that of the whole chain, or of the leaf if it has problems.
+	End time.Time
 }
 
 func (t *Trial) fail(err error) {
@@ -139,8 +141,9 @@ func (s *Service) trySigning(ctx context.Context, settings Settings, ca signer.S
 		return nil
 	}
 
-	if len(v.Problems) == 0 {
-		next := signer.OrderAt(settings.Signer, terms.Now, v.End(), 0)
+	if t.End = v.Leaf.NotAfter; len(v.Problems) == 0 {
+		t.End = v.End()
+		next := signer.OrderAt(settings.Signer, terms.Now, t.End, 0)
 		t.Notes = append(t.Notes, "a node would order its successor by "+next.UTC().Format(time.RFC3339))
 	}
 	if err := ca.Revoke(ctx, v.Leaf, ledger.Superseded.String()); err != nil {

@@ -70,6 +70,7 @@ var certificateKinds = []Kind{
 	{Name: "node", Permission: "node:list", Columns: "stores.not_after_ms", RenewedBy: ByCSM, Query: selectStores(storeRenews)},
 	{Name: "unmanaged-node", Permission: "node:list", RenewedBy: ByPerson, Query: selectStores("NOT " + storeRenews),
 		Remedy: "`csm why {name}` says why CSM does not renew it"},
+	{Name: "node-port", Permission: "node:list", Alert: health.Warning, cached: true, read: (*Catalog).nodePorts},
 	{Name: "gateway", Permission: "gateway:list", RenewedBy: ByCSM, cached: true,
 		Query: `SELECT g.name, 'newest certificate of the gateway at ' || host, 0, max(not_after), 0, ''
 		FROM ` + newestIssued + ` c JOIN gateways g ON ` + ofGateway + ` GROUP BY g.name`},

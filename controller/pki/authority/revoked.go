@@ -169,6 +169,12 @@ func ShortName(issuer string) string {
 func (a *Authority) replacement(i *Issuer) string {
 	target := fmt.Sprintf("%s -T %s", ShortName(i.Name), a.Tenant)
 	switch {
+	case a.HasNoKey() && i.Kind == Root:
+		return fmt.Sprintf("csm ca set-signer NEW -T %s --root FILE --signer SIGNER   # then for each cluster: "+
+			"csm cluster set-cql-ca CLUSTER --ca NEW; last: csm ca retire %s --reason revoked --dry-run", a.Tenant, target)
+	case a.HasNoKey():
+		return fmt.Sprintf("csm ca orders %s -T %s   # have another intermediate sign the new orders; "+
+			"last: csm ca retire %s --reason revoked --dry-run", resource.Last(a.Name), a.Tenant, target)
 	case i.Kind == Root:
 		return fmt.Sprintf("csm ca create NEW -T %s --region REGION   # then for each cluster: csm rotation plan --to NEW; "+
 			"last: csm ca retire %s --reason revoked --dry-run", a.Tenant, target)

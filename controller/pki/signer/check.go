@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -48,7 +49,7 @@ type Verdict struct {
 
 // End returns when the first certificate of the path expires.
 func (v Verdict) End() time.Time {
-	return slices.MinFunc(v.Path, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
+	return servedchain.End(v.Path, v.Path[len(v.Path)-1:])
 }
 
 func (v *Verdict) refuse(remedy, format string, args ...any) {

@@ -23,10 +23,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
-	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -218,12 +216,7 @@ func TestAPersonIsPagedWellBeforeTheExpiry(t *testing.T) {
 
 func TestAnOrderReachesACommandOnce(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	script := filepath.Join(dir, "signer")
-	u := newUserOf(t, resttest.Start(t, resttest.Options{Configure: func(b *server.Base) {
-		b.Config.Signer.Commands = []signer.CommandConfig{{Name: "desk", Path: script}}
-	}}))
-	u.must(os.WriteFile(script, []byte("#!/bin/sh\ncd "+dir+`; echo "$CSM_OPERATION$CSM_COOKIE" >>calls; cat out; exit "$(cat code)"`), 0o700))
+	u, dir := withSignerScript(t, `echo "$CSM_OPERATION$CSM_COOKIE" >>calls; cat out; exit "$(cat code)"`)
 	n := newOrderingNode(u, "command:desk")
 
 	prepare := func(code int, out string) {

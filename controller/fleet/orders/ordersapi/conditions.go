@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
@@ -34,6 +35,8 @@ var (
 		Check: health.CheckAgents, Advice: true, Doc: "A cluster names another CA, but the CQL port of a node has no keystore of its own."})
 	rootTrusted = health.Define(health.Kind{Type: "cql-ca-trusted", Scope: health.Cluster, Severity: health.Warning,
 		Check: health.CheckAgents, Advice: true, Doc: "A node's truststore holds the root of the CA that should only sign for its CQL port."})
+	revokedChain = health.Define(health.Kind{Type: "cql-ca-revoked", Scope: health.Cluster, Severity: health.Error,
+		Check: health.CheckAgents, Runbook: "ca-compromised", Doc: "A CQL port serves a chain of another CA in which a CA is revoked."})
 	weakChain = health.Define(health.Kind{Type: "cql-ca-weak", Scope: health.Cluster, Severity: health.Warning,
 		Check: health.CheckRules, Advice: true, Doc: "The CQL ports serve a chain of another CA that is below CSM's minimum."})
 )
@@ -94,11 +97,29 @@ func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
 			len(x.Trusting), len(x.Nodes), resource.Last(x.Trusting[0])).
 			Do("give the applications certificates from CSM, then remove that root from the truststores"))
 	}
+	if x.RevokedCA != nil {
+		out = append(out, judgeRevokedChain(cluster, x))
+	}
 	if x.Weak != "" {
 		out = append(out, weakChain.On(cluster, "the CQL ports serve a chain below CSM's minimum: %s", x.Weak).
 			Do("have the CA sign with SHA-384 under keys of P-384 or RSA-4096"))
 	}
 	return out
+}
+
+func judgeRevokedChain(cluster string, x orders.Standing) health.Condition {
+	id, ca := resource.Last(cluster), resource.Parent(x.RevokedCA.Name)
+	c := revokedChain.On(cluster, "%d of %d nodes, such as %s, serve a chain with the revoked CA %s", len(x.UnderRevoked), len(x.Nodes),
+		resource.Last(x.UnderRevoked[0]), authority.ShortName(x.RevokedCA.Name))
+
+	switch {
+	case x.Authority != ca:
+		return c.Fix("the cluster has named another CA; {} shows what the node waits for", "csm why "+resource.Short(x.UnderRevoked[0]))
+	case x.RevokedCA.Kind == authority.Root:
+		return c.Fix("pin a new root with `csm ca set-signer`, and run {}; --own goes back to CSM's CA",
+			"csm cluster set-cql-ca "+id+" --ca NEW --reason WHY")
+	}
+	return c.Fix("have another intermediate sign the new orders, which {} lists", "csm ca orders "+resource.Last(ca))
 }
 
 // judgeOrders judges the unanswered orders of one cluster, oldest first. isHeld is true after a restore. It is pure.

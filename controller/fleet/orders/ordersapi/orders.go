@@ -121,7 +121,7 @@ func (s service) answer(ctx context.Context, in *struct {
 
 	var out OrderReceipts
 	for _, r := range receipts {
-		out.Receipts = append(out.Receipts, OrderReceipt{r.Node, certificate.Subject(r.Leaf), r.Leaf.NotAfter.UTC(), problemsOf(r.Problems)})
+		out.Receipts = append(out.Receipts, OrderReceipt{r.Node, certificate.Subject(r.Leaf), r.End.UTC(), problemsOf(r.Problems)})
 	}
 	return &rest.Body[OrderReceipts]{Body: out}, nil
 }

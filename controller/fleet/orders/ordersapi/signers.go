@@ -229,7 +229,7 @@ func (s service) testSigner(ctx context.Context, in *struct {
 	event := orders.Tested.On(in.name()).With("cluster", cluster).With("problems", strconv.Itoa(len(t.Problems)))
 	if t.Leaf != nil {
 		d := certificate.Describe(t.Leaf)
-		out.Issuer, out.NotAfter, event = d.Issuer, d.NotAfter, event.With("serial", d.Serial).With("issuer", d.Issuer)
+		out.Issuer, out.NotAfter, event = d.Issuer, t.End.UTC(), event.With("serial", d.Serial).With("issuer", d.Issuer)
 	}
 	if !in.ValidateOnly {
 		s.env.Events.Record(ctx, event)

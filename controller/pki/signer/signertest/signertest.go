@@ -8,6 +8,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"encoding/asn1"
 	"testing"
 	"time"
 )
@@ -38,7 +39,16 @@ func NewRoot(t testing.TB, name string, now time.Time) *CA {
 
 // Below returns an intermediate. change may be nil.
 func (ca *CA) Below(name string, change func(*x509.Certificate)) *CA {
-	next := &CA{t: ca.t, key: NewKey(ca.t), now: ca.now}
+	return ca.certify(name, NewKey(ca.t), change)
+}
+
+// Certify signs the name and key of another CA, which renews or cross-certifies it. change may be nil.
+func (ca *CA) Certify(other *CA, change func(*x509.Certificate)) *CA {
+	return ca.certify(other.Certificate.Subject.CommonName, other.key, change)
+}
+
+func (ca *CA) certify(name string, key crypto.Signer, change func(*x509.Certificate)) *CA {
+	next := &CA{t: ca.t, key: key, now: ca.now}
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotBefore: ca.now.Add(-time.Hour), NotAfter: ca.now.AddDate(10, 0, 0),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
 	if ca.key == nil {
@@ -70,4 +80,19 @@ func (ca *CA) create(template *x509.Certificate, key crypto.PublicKey, change fu
 		ca.t.Fatal(err)
 	}
 	return c
+}
+
+// OnlyOrganization returns a change that constrains the subjects below a CA, as Microsoft's CAs often do.
+func OnlyOrganization(name string, isCritical bool) func(*x509.Certificate) {
+	type subtree struct {
+		Base pkix.RDNSequence `asn1:"explicit,tag:4"`
+	}
+	type constraints struct {
+		Permitted []subtree `asn1:"tag:0"`
+	}
+
+	value, _ := asn1.Marshal(constraints{[]subtree{{pkix.Name{Organization: []string{name}}.ToRDNSequence()}}}) // fails only for other types
+	return func(c *x509.Certificate) {
+		c.ExtraExtensions = []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 30}, Critical: isCritical, Value: value}}
+	}
 }
