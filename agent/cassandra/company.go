@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 
 	"github.com/cassandra-security-manager/csm/agent/company"
+	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -18,11 +19,14 @@ func (i *Instance) UseCompany(f company.File) {
 	}
 }
 
-// ExpectCompany changes e for a leaf of another CA. Its root is in no truststore, and it only has to be good for a server.
-func (s *Store) ExpectCompany(e keystore.Expect) keystore.Expect {
+// ExpectCompany prepares the check of a keystore with a leaf of another CA. Its root is in no truststore, and
+// it only has to be good for a server.
+func (s *Store) ExpectCompany(ks keystore.KeyStore, e keystore.Expect) (*keystore.KeyStore, keystore.Expect) {
 	e.Roots, e.Floor = s.Company.Roots(), false
 	if e.EKUs == nil {
 		e.EKUs = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	}
-	return e
+
+	ks.Chain, e.Roots = servedchain.ApplyConstraints(ks.Chain, e.Roots, e.Now)
+	return &ks, e
 }

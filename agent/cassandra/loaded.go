@@ -72,7 +72,7 @@ func (r *reader) ownTruststore(s *Store) {
 // of a truststore that Cassandra does not load are ignored.
 func (s *Store) Check(ks *keystore.KeyStore, anchors []*x509.Certificate, e keystore.Expect) []keystore.Problem {
 	if ks != nil && s.Company.Signed(ks.Chain) {
-		e = s.ExpectCompany(e)
+		ks, e = s.ExpectCompany(*ks, e)
 	}
 	if s.Name == StoreClient && e.EKUs == nil {
 		e.EKUs = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}

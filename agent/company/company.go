@@ -20,6 +20,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -224,6 +225,8 @@ func (f File) Signed(chain []*x509.Certificate) bool {
 		}
 	}
 	middle := start.Add(chain[0].NotAfter.Sub(start) / 2)
-	return certificate.VerifyChain(chain[0], chain[1:], roots, start) == nil ||
-		certificate.VerifyChain(chain[0], chain[1:], roots, middle) == nil
+	return slices.ContainsFunc([]time.Time{start, middle}, func(at time.Time) bool {
+		chain, roots := servedchain.ApplyConstraints(chain, roots, at)
+		return certificate.VerifyChain(chain[0], chain[1:], roots, at) == nil
+	})
 }

@@ -177,9 +177,10 @@ func (t *transaction) preflightNew(context.Context) error {
 	if p.Key == nil {
 		e.MinRemaining, e.Names, e.EKUs = 0, certificate.Names{}, []x509.ExtKeyUsage{} // these requirements apply only to a newly issued leaf
 	}
+	key := t.new.key
 	if p.Ordered {
 		e.Names = certificate.Names{}
-		if e = s.ExpectCompany(e); len(e.Roots) == 0 {
+		if key, e = s.ExpectCompany(*key, e); len(e.Roots) == 0 {
 			return refuse("bad-plan", "the root of the ordered certificate is unknown")
 		}
 	}
@@ -187,7 +188,7 @@ func (t *transaction) preflightNew(context.Context) error {
 	if p.Key != nil {
 		check = keystore.Check // a pair from CSM must pass every check, whatever the port needs today
 	}
-	if err := fatal("new", check(t.new.key, anchors, e)); err != nil {
+	if err := fatal("new", check(key, anchors, e)); err != nil {
 		return err
 	}
 	if err := t.distributed(); err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -210,6 +211,7 @@ func itself(served []*x509.Certificate, own *tls.Certificate, anchors []*x509.Ce
 	if len(own.Certificate) > 0 && bytes.Equal(served[0].Raw, own.Certificate[0]) {
 		return nil
 	}
+	served, anchors = servedchain.ApplyConstraints(served, anchors, now)
 	return verify(served, anchors, address, now, x509.ExtKeyUsageServerAuth)
 }
 

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -190,17 +191,20 @@ func (q Request) leads(chain []*x509.Certificate) (anchor *x509.Certificate, unt
 	if len(q.Roots) == 0 {
 		return nil, ""
 	}
+	now := time.Now()
+	if q.Now != nil {
+		now = q.Now()
+	}
+	chain, anchors := servedchain.ApplyConstraints(chain, q.Roots, now)
+
 	roots, inter := x509.NewCertPool(), x509.NewCertPool()
-	for _, c := range q.Roots {
+	for _, c := range anchors {
 		roots.AddCert(c)
 	}
 	for _, c := range chain[1:] {
 		inter.AddCert(c)
 	}
-	o := x509.VerifyOptions{Roots: roots, Intermediates: inter, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
-	if q.Now != nil {
-		o.CurrentTime = q.Now()
-	}
+	o := x509.VerifyOptions{Roots: roots, Intermediates: inter, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
 	found, err := chain[0].Verify(o)
 	if err != nil {
 		return nil, short(err)

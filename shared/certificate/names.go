@@ -39,12 +39,11 @@ func ParseNames(dns, ips, uris []string) (Names, error) {
 // IPv4-in-IPv6 addresses. It refuses bad labels, IPv6 zones, relative URIs, non-ASCII characters, more than MaxNames
 // names of one type, and wildcards unless n.Wildcards is set.
 func (n Names) Normalise() (Names, error) {
-	out := Names{Wildcards: n.Wildcards}
 	if len(n.DNS) > MaxNames || len(n.IPs) > MaxNames || len(n.URIs) > MaxNames {
 		return Names{}, fault.New(fault.Invalid, "too-many-names", "more than %d names of one sort", MaxNames)
 	}
 	for _, d := range n.DNS {
-		d = strings.ToLower(strings.TrimSuffix(d, "."))
+		d = canonicalDNS(d)
 		if strings.ContainsFunc(d, func(c rune) bool { return c > 0x7f }) {
 			return Names{}, fault.New(fault.Invalid, "bad-name", "%.80q is not ASCII", d).
 				Do("write each label in its ASCII form, which begins with xn--")
@@ -53,13 +52,11 @@ func (n Names) Normalise() (Names, error) {
 			return Names{}, fault.New(fault.Invalid, "bad-name", "%.80q is not a DNS name", d).
 				Do("use a full host name without wildcard; addresses go among the IPs")
 		}
-		out.DNS = append(out.DNS, d)
 	}
 	for _, a := range n.IPs {
 		if a = a.Unmap(); !a.IsValid() || a.Zone() != "" || a.IsUnspecified() || a.IsMulticast() {
 			return Names{}, fault.New(fault.Invalid, "bad-name", "%v is not the address of one host", a)
 		}
-		out.IPs = append(out.IPs, a)
 	}
 	for _, s := range n.URIs {
 		u, err := url.Parse(s)
@@ -67,14 +64,14 @@ func (n Names) Normalise() (Names, error) {
 		if !named || u.Scheme == "" || u.String() != s || len(s) > 2048 {
 			return Names{}, fault.New(fault.Invalid, "bad-name", "%.80q is not an absolute URI", s)
 		}
-		out.URIs = append(out.URIs, s)
 	}
-	slices.Sort(out.DNS)
-	slices.SortFunc(out.IPs, netip.Addr.Compare)
-	slices.Sort(out.URIs)
-	out.DNS, out.IPs, out.URIs = slices.Compact(out.DNS), slices.Compact(out.IPs), slices.Compact(out.URIs)
+
+	out := n.canonical()
+	out.Wildcards = n.Wildcards
 	return out, nil
 }
+
+func canonicalDNS(d string) string { return strings.ToLower(strings.TrimSuffix(d, ".")) }
 
 // validWildcard accepts a star only as the whole first label, and not for a top-level domain (RFC 9525, 6.3).
 func validWildcard(d string) bool {
@@ -117,17 +114,24 @@ func (n Names) normal() bool { _, err := n.Normalise(); return err == nil }
 func (n Names) Missing(o Names) Names { return n.missing(o) }
 
 func (n Names) missing(o Names) Names {
-	n.Wildcards = n.Wildcards || o.Wildcards
-	o.Wildcards = n.Wildcards
-	a, err := n.Normalise()
-	if err != nil {
-		return o
-	}
-	b, err := o.Normalise()
-	if err != nil {
-		return o
-	}
+	a, b := n.canonical(), o.canonical()
 	return Names{DNS: without(b.DNS, a.DNS), IPs: without(b.IPs, a.IPs), URIs: without(b.URIs, a.URIs)}
+}
+
+// canonical is the normal form without its checks, so that one bad name does not hide the others.
+func (n Names) canonical() (out Names) {
+	for _, d := range n.DNS {
+		out.DNS = append(out.DNS, canonicalDNS(d))
+	}
+	for _, a := range n.IPs {
+		out.IPs = append(out.IPs, a.Unmap())
+	}
+	out.URIs = append(out.URIs, n.URIs...)
+
+	slices.Sort(out.DNS)
+	slices.SortFunc(out.IPs, netip.Addr.Compare)
+	slices.Sort(out.URIs)
+	return Names{DNS: slices.Compact(out.DNS), IPs: slices.Compact(out.IPs), URIs: slices.Compact(out.URIs)}
 }
 
 func without[T comparable](all, known []T) (out []T) {

@@ -37,17 +37,8 @@ func Pieces(data []byte) ([]*pem.Block, error) {
 			continue
 		}
 		for rest := cryptobyte.String(b.Bytes); !rest.Empty(); {
-			var one, inner cryptobyte.String
-			if !rest.ReadASN1Element(&one, cbasn1.SEQUENCE) {
-				if b.Type == "TRUSTED CERTIFICATE" { // openssl x509 -trustout appends trust settings
-					break
-				}
-				return nil, fault.New(fault.Invalid, "bad-der", "value %d of the file is truncated or not DER", len(out)+1).
-					Do("copy or export the file again")
-			}
-			whole := one
-			if whole.ReadASN1(&inner, cbasn1.SEQUENCE) && inner.PeekASN1Tag(cbasn1.OBJECT_IDENTIFIER) {
-				certs, err := signedData(inner)
+			if info, found := cutContentInfo(&rest); found {
+				certs, err := signedData(info)
 				if err != nil {
 					return nil, err
 				}
@@ -55,6 +46,15 @@ func Pieces(data []byte) ([]*pem.Block, error) {
 					out = append(out, &pem.Block{Type: "CERTIFICATE", Bytes: c})
 				}
 				continue
+			}
+
+			var one cryptobyte.String
+			if !rest.ReadASN1Element(&one, cbasn1.SEQUENCE) {
+				if b.Type == "TRUSTED CERTIFICATE" { // openssl x509 -trustout appends trust settings
+					break
+				}
+				return nil, fault.New(fault.Invalid, "bad-der", "value %d of the file is truncated or not DER", len(out)+1).
+					Do("copy or export the file again")
 			}
 			out = append(out, &pem.Block{Type: b.Type, Bytes: one})
 			if b.Type == "TRUSTED CERTIFICATE" {

@@ -1,6 +1,7 @@
 package certificate
 
 import (
+	"bytes"
 	"crypto/x509"
 	"encoding/asn1"
 	"strings"
@@ -8,17 +9,21 @@ import (
 	"golang.org/x/crypto/cryptobyte"
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
 
+	"github.com/cassandra-security-manager/csm/internal/ber"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // ReadCertificates reads certificates in the formats that CAs deliver: PEM with or without surrounding text, DER,
-// PKCS#7 (.p7b) in either, or base64 of these. It keeps the order of the file. DecodePEM, in contrast, reads only what
+// PKCS#7 (.p7b) in either or in BER, or base64 of these. It keeps the order of the file. DecodePEM, in contrast, reads only what
 // Java reads.
 func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
 	if len(data) > MaxPiecesFile {
 		return nil, fault.New(fault.Invalid, "pem-too-large", "the file is larger than %d MiB", MaxPiecesFile>>20).Do("split it")
 	}
 	in, err := readAnyInput(data)
+	if err != nil && bytes.HasPrefix(data, []byte("PK\x03\x04")) {
+		return nil, fault.New(fault.Invalid, "no-certificate", "the file is a zip archive").Do("unpack it, and send the files in it")
+	}
 	if fault.HasReason(err, "unknown-format") {
 		return nil, fault.New(fault.Invalid, "no-certificate", "the file holds no certificate: %s", fault.From(err).Message).
 			Do("send the certificates as PEM")
@@ -61,17 +66,8 @@ func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
 func certificatesIn(der []byte, out []*x509.Certificate) ([]*x509.Certificate, error) {
 	rest := cryptobyte.String(der)
 	for !rest.Empty() {
-		var value, body cryptobyte.String
-		if !rest.ReadASN1Element(&value, cbasn1.SEQUENCE) {
-			return nil, fault.New(fault.Invalid, "bad-certificate", "the certificate is truncated or not DER").
-				Do("convert it with `openssl x509 -in FILE -out certificate.pem`")
-		}
-		inner := value
-		var version int
-		switch {
-		case !inner.ReadASN1(&body, cbasn1.SEQUENCE):
-		case body.PeekASN1Tag(cbasn1.OBJECT_IDENTIFIER):
-			ders, err := signedData(body)
+		if info, found := cutContentInfo(&rest); found {
+			ders, err := signedData(info)
 			if err != nil {
 				return nil, err
 			}
@@ -81,7 +77,16 @@ func certificatesIn(der []byte, out []*x509.Certificate) ([]*x509.Certificate, e
 			}
 			out = append(out, cs...)
 			continue
-		case body.PeekASN1Tag(cbasn1.INTEGER) && body.ReadASN1Integer(&version) && version == 3:
+		}
+
+		var value, body cryptobyte.String
+		if !rest.ReadASN1Element(&value, cbasn1.SEQUENCE) {
+			return nil, fault.New(fault.Invalid, "bad-certificate", "the certificate is truncated or not DER").
+				Do("convert it with `openssl x509 -in FILE -out certificate.pem`")
+		}
+		inner := value
+		var version int
+		if inner.ReadASN1(&body, cbasn1.SEQUENCE) && body.ReadASN1Integer(&version) && version == 3 {
 			return nil, fault.New(fault.Invalid, "no-certificate", "the file is a PKCS#12 keystore").
 				Do("take the certificates out with `openssl pkcs12 -in FILE -nokeys -out chain.pem`; the keystore with its key stays where it is")
 		}
@@ -97,21 +102,45 @@ func certificatesIn(der []byte, out []*x509.Certificate) ([]*x509.Certificate, e
 
 var oidSignedData = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 7, 2}
 
+// cutContentInfo removes a ContentInfo of PKCS#7 from the start of rest, and returns its body. It may be BER.
+func cutContentInfo(rest *cryptobyte.String) (body []byte, found bool) {
+	e, after, err := ber.Read(*rest)
+	isSequence := err == nil && e.Full[0] == byte(cbasn1.SEQUENCE)
+	if !isSequence || !cryptobyte.String(e.Body).PeekASN1Tag(cbasn1.OBJECT_IDENTIFIER) {
+		return nil, false
+	}
+
+	*rest = after
+	return e.Body, true
+}
+
+// readBER is ReadASN1 for BER. out may be in.
+func readBER(in, out *cryptobyte.String, tag cbasn1.Tag) bool {
+	e, rest, err := ber.Read(*in)
+	if err != nil || e.Full[0] != byte(tag) {
+		return false
+	}
+
+	*in = rest
+	*out = e.Body
+	return true
+}
+
 // signedData returns the certificates of PKCS#7 (RFC 2315, 9.1; RFC 5652, 5.1). They are a set, so their order has no
 // meaning. info is the body of a ContentInfo.
 func signedData(info cryptobyte.String) ([][]byte, error) {
 	var kind asn1.ObjectIdentifier
-	var content, signed, skipped, certs cryptobyte.String
-	var version int
-	var present bool
+	var signed, skipped, certs cryptobyte.String
 	tag := cbasn1.Tag(0).ContextSpecific().Constructed()
-	if !info.ReadASN1ObjectIdentifier(&kind) || !kind.Equal(oidSignedData) || !info.ReadASN1(&content, tag) ||
-		!content.ReadASN1(&signed, cbasn1.SEQUENCE) ||
-		!signed.ReadASN1Integer(&version) || !signed.ReadASN1(&skipped, cbasn1.SET) || !signed.ReadASN1(&skipped, cbasn1.SEQUENCE) ||
-		!signed.ReadOptionalASN1(&certs, &present, tag) || !present {
+
+	isSigned := info.ReadASN1ObjectIdentifier(&kind) && kind.Equal(oidSignedData) &&
+		readBER(&info, &info, tag) && readBER(&info, &signed, cbasn1.SEQUENCE)
+	hasHead := readBER(&signed, &skipped, cbasn1.INTEGER) && readBER(&signed, &skipped, cbasn1.SET) && readBER(&signed, &skipped, cbasn1.SEQUENCE)
+	if !isSigned || !hasHead || !readBER(&signed, &certs, tag) {
 		return nil, fault.New(fault.Invalid, "no-certificate", "the PKCS#7 file holds no certificates that can be read").
 			Do("convert it with `openssl pkcs7 -print_certs -in FILE -out chain.pem`, and -inform DER for a binary file")
 	}
+
 	var out [][]byte
 	for !certs.Empty() {
 		var one cryptobyte.String

@@ -2,19 +2,17 @@ package keystore
 
 import (
 	"encoding/asn1"
-	"errors"
 	"slices"
+
+	"github.com/cassandra-security-manager/csm/internal/ber"
 )
 
-// Limits of the BER parser. Files have at most MaxSize bytes, and each nesting level scans the same bytes once more.
-const (
-	maxDepth    = 24
-	maxElements = 20_000
-)
+// maxElements bounds the children of one value.
+const maxElements = 20_000
 
 const tagSequence = asn1.TagSequence
 
-var errBER = errors.New("the ASN.1 structure is broken or cut off")
+var errBER = ber.ErrBroken
 
 // element is one value of BER (X.690). Stores are BER, not DER: Bouncy Castle writes them with indefinite lengths and with
 // octet strings in pieces, which encoding/asn1 refuses.
@@ -31,56 +29,13 @@ func (e element) is(tag int) bool { return e.class == asn1.ClassUniversal && e.t
 func (e element) explicit0() bool { return e.class == asn1.ClassContextSpecific && e.tag == 0 }
 
 // firstElement reads one value; what follows it is rest.
-func firstElement(data []byte) (e element, rest []byte, err error) { return readElement(data, 0) }
-
-func readElement(data []byte, depth int) (e element, rest []byte, err error) {
-	if len(data) < 2 || depth > maxDepth || data[0]&0x1f == 0x1f { // stores use no tags above 30
-		return e, nil, errBER
+// Like a JVM, it refuses a padded length.
+func firstElement(data []byte) (element, []byte, error) {
+	e, rest, err := ber.Read(data)
+	if err != nil || e.Padded {
+		return element{}, nil, errBER
 	}
-	e.class, e.constructed, e.tag = int(data[0]>>6), data[0]&0x20 != 0, int(data[0]&0x1f)
-	if data[1] == 0x80 {
-		return readIndefinite(e, data, depth)
-	}
-	length, head, ok := readLength(data)
-	if !ok || length > len(data)-head {
-		return e, nil, errBER
-	}
-	e.body, e.full = data[head:head+length], data[:head+length]
-	return e, data[head+length:], nil
-}
-
-// readLength reads a definite length. Like a JVM, it refuses a non-minimal encoding.
-func readLength(data []byte) (length, head int, ok bool) {
-	n := int(data[1])
-	if n < 0x80 {
-		return n, 2, true
-	}
-	n &= 0x7f
-	if n > 4 || len(data) < 2+n || data[2] == 0 {
-		return 0, 0, false
-	}
-	for _, b := range data[2 : 2+n] {
-		length = length<<8 | int(b)
-	}
-	return length, 2 + n, length >= 0x80
-}
-
-// readIndefinite reads an indefinite-length value, up to its end-of-contents mark.
-func readIndefinite(e element, data []byte, depth int) (element, []byte, error) {
-	if !e.constructed {
-		return e, nil, errBER
-	}
-	for rest := data[2:]; ; {
-		if len(rest) >= 2 && rest[0] == 0 && rest[1] == 0 {
-			end := len(data) - len(rest)
-			e.body, e.full = data[2:end], data[:end+2]
-			return e, rest[2:], nil
-		}
-		var err error
-		if _, rest, err = readElement(rest, depth+1); err != nil {
-			return e, nil, err
-		}
-	}
+	return element{e.Class, e.Tag, e.Constructed, e.Body, e.Full}, rest, nil
 }
 
 // elements reads consecutive values until the end of data.
@@ -139,7 +94,7 @@ func (e element) pieces(depth int) ([]byte, error) {
 		return e.body, nil
 	}
 	parts, err := elements(e.body)
-	if err != nil || depth > maxDepth {
+	if err != nil || depth > ber.MaxDepth {
 		return nil, errBER
 	}
 	var out []byte

@@ -252,5 +252,5 @@ func (s *Service) complete(ctx context.Context, settings Settings, o Order, v si
 	}
 
 	return s.Propose(ctx, o.Name, actor, "", &clusterv1.CompleteSignerOrder{Name: o.Name, Certificate: r,
-		Chain: string(certificate.EncodePEM(v.Path[:len(v.Path)-1]...)), Weak: clip.Ellipsis(v.Weak, 1000)})
+		Chain: string(certificate.EncodePEM(v.Served()...)), Weak: clip.Ellipsis(v.Weak, 1000)})
 }

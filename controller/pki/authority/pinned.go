@@ -66,7 +66,8 @@ func (s *Authorities) CheckPin(ctx context.Context, name string, certs []*x509.C
 			Do("add the root to the file")
 	}
 	for _, c := range chain {
-		if err := checkOrdinaryCA(c, c == root, s.clock.Now()); err != nil {
+		// CSM signs nothing below these CAs, and the check of each answer applies their constraints on directory names.
+		if err := checkOrdinaryCA(c, c == root, s.clock.Now()); err != nil && !fault.HasReason(err, "directory-constraints") {
 			return nil, err
 		}
 	}

@@ -42,6 +42,8 @@ type Verdict struct {
 	// Leaf is the certificate for the request's key, or nil. Path leads from it to the root, and is nil if there is no such path.
 	Leaf *x509.Certificate
 	Path []*x509.Certificate
+	// Cross lets clients of another root accept the pinned one. It does not count in End.
+	Cross []*x509.Certificate
 	// Weak names the keys and signatures of Path that are below CSM's minimum.
 	Weak     string
 	Problems []Problem
@@ -51,6 +53,9 @@ type Verdict struct {
 func (v Verdict) End() time.Time {
 	return servedchain.End(v.Path, v.Path[len(v.Path)-1:])
 }
+
+// Served returns what the node sends, leaf first.
+func (v Verdict) Served() []*x509.Certificate { return slices.Concat(v.Path[:len(v.Path)-1], v.Cross) }
 
 func (v *Verdict) refuse(remedy, format string, args ...any) {
 	v.Problems = append(v.Problems, Problem{fmt.Sprintf(format, args...), remedy})
@@ -70,6 +75,7 @@ func Check(certs []*x509.Certificate, t Terms) Verdict {
 		v.findPath(slices.Concat(certs, t.Known), t)
 	}
 	if v.Path != nil {
+		v.Cross = crossCertificates(certs, t)
 		v.checkPath(t)
 	}
 	return v
@@ -127,60 +133,9 @@ func (v *Verdict) checkDates(now time.Time) bool {
 	return false
 }
 
-// findPath picks the path to the pinned root that lasts longest.
-func (v *Verdict) findPath(pool []*x509.Certificate, t Terms) {
-	o := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), CurrentTime: t.Now,
-		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
-	if len(v.Problems) > 0 { // a wrong usage of the leaf is reported already
-		o.KeyUsages[0] = x509.ExtKeyUsageAny
-	}
-	if v.Leaf.NotBefore.After(t.Now) {
-		o.CurrentTime = v.Leaf.NotBefore
-	}
-
-	o.Roots.AddCert(t.Root)
-	for _, c := range pool {
-		if !certificate.SelfSigned(c) {
-			o.Intermediates.AddCert(c)
-		}
-	}
-
-	paths, err := v.Leaf.Verify(o)
-	if err == nil {
-		v.Path = slices.MaxFunc(paths, func(a, b []*x509.Certificate) int { return Verdict{Path: a}.End().Compare(Verdict{Path: b}.End()) })
-		return
-	}
-
-	switch top := highest(v.Leaf, append(pool, t.Root)); {
-	case top.Equal(t.Root):
-		v.refuse("correct the CA's certificates, and sign with SHA-256 or better", "the chain does not verify: %v", err)
-	case certificate.SelfSigned(top):
-		v.refuse("have the CA sign under the pinned root. To move to the other root, see docs/guides/signers.md#change-the-root",
-			"the chain leads to the root %.200s (SHA-256 %.16s), which is not the pinned one", certificate.Subject(top), sumOf(top))
-	default:
-		v.refuse("return the node's certificate together with that one. If it is under a new root, see docs/guides/signers.md#change-the-root",
-			"the chain does not reach the pinned root: the certificate of %.200s is missing", top.Issuer)
-	}
-}
-
-func sumOf(c *x509.Certificate) string { return certificate.Hex(certificate.Fingerprint(c.Raw)) }
-
-// highest follows the signatures above c as far as the pool allows, and prefers its last entries.
-func highest(c *x509.Certificate, pool []*x509.Certificate) *x509.Certificate {
-	for range certificate.MaxChain {
-		for _, above := range slices.Backward(pool) {
-			if certificate.SignedBy(c, above) {
-				c = above
-				break
-			}
-		}
-	}
-	return c
-}
-
 func (v *Verdict) checkPath(t Terms) {
-	sent := v.Path[:len(v.Path)-1]
-	if size := len(slices.Concat(certificate.Raw(sent)...)); size > keystore.MaxSentChain || len(v.Path) > certificate.MaxChain {
+	sent := v.Served()
+	if size := len(slices.Concat(certificate.Raw(sent)...)); size > keystore.MaxSentChain || len(sent) >= certificate.MaxChain {
 		v.refuse("have a CA nearer to the root sign", "the chain has %d certificates of %d bytes; the limits are %d and %d",
 			len(sent), size, certificate.MaxChain-1, keystore.MaxSentChain)
 	}

@@ -99,12 +99,12 @@ func writeRequests(dir, ca string, all []api.SignerOrder) (note string, _ error)
 // Answer is `csm ca answer`.
 func Answer(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "answer CA FILE...", Short: "Return the certificates that your own CA has signed for nodes", Args: cobra.MinimumNArgs(2),
-		Long: "Give files or folders in any order: PEM, DER or PKCS#7, with or without the chain. CSM finds each order by its key, and checks\n" +
-			"names, usages, dates and the pinned root. Returning a certificate twice changes nothing.",
+		Long: "Give files, folders or zips in any order: PEM, DER or PKCS#7, with or without the chain. CSM finds each order by its key, and checks\n" +
+			"names, usages, dates and the pinned root. A renewed intermediate replaces the one that nodes serve.",
 		Example: "  csm ca answer corp signed/\n  csm ca answer corp n1.cer n2.p7b issuing-ca.pem --dry-run"}
 
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		certs, err := readAnswers(s, args[1:])
+		certs, err := readAnswers(s.In, args[1:], func(why string) { s.Say("skipped %s", why) })
 		if err != nil {
 			return err
 		}
@@ -120,45 +120,6 @@ func Answer(a *cli.App) *cobra.Command {
 		}
 		return printReceipts(s, all)
 	})
-}
-
-// readAnswers reads files, and the files of folders. In a folder it skips those without a certificate, such as the requests.
-func readAnswers(s *cli.Session, paths []string) (all []*x509.Certificate, _ error) {
-	add := func(path string) error {
-		data, err := s.ReadInput(path)
-		if err != nil {
-			return err
-		}
-		certs, err := certificate.ReadCertificates(data)
-		if err != nil {
-			f := fault.From(err)
-			return fault.New(f.Code, f.Reason, "%s: %s", path, f.Message).Do("%s", f.Remedy)
-		}
-		all = append(all, slices.DeleteFunc(certs, func(c *x509.Certificate) bool { return slices.ContainsFunc(all, c.Equal) })...)
-		return nil
-	}
-
-	for _, path := range paths {
-		entries, notFolder := os.ReadDir(path)
-		if notFolder != nil {
-			if err := add(path); err != nil {
-				return nil, err
-			}
-		}
-		for _, e := range entries {
-			if e.IsDir() || filepath.Ext(e.Name()) == ".csr" {
-				continue
-			}
-			if err := add(filepath.Join(path, e.Name())); err != nil {
-				s.Say("skipped %s", fault.From(err).Message)
-			}
-		}
-	}
-
-	if len(all) == 0 {
-		return nil, fault.New(fault.Invalid, "no-leaf", "the folders hold no certificate").Do("name the files that the CA has returned")
-	}
-	return all, nil
 }
 
 // batches splits the leaves, and gives each part all CAs.
