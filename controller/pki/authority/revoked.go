@@ -171,7 +171,7 @@ func (a *Authority) replacement(i *Issuer) string {
 	switch {
 	case a.HasNoKey() && i.Kind == Root:
 		return fmt.Sprintf("csm ca set-signer NEW -T %s --root FILE --signer SIGNER   # then for each cluster: "+
-			"csm cluster set-cql-ca CLUSTER --ca NEW; last: csm ca retire %s --reason revoked --dry-run", a.Tenant, target)
+			"csm cluster set-cql-ca CLUSTER --ca NEW --reason WHY; last: csm ca retire %s --reason revoked --dry-run", a.Tenant, target)
 	case a.HasNoKey():
 		return fmt.Sprintf("csm ca orders %s -T %s   # have another intermediate sign the new orders; "+
 			"last: csm ca retire %s --reason revoked --dry-run", resource.Last(a.Name), a.Tenant, target)
