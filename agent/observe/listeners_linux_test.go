@@ -125,11 +125,28 @@ func TestTheSocketsOfAHiddenProcessAreThoseOfItsUserUnlessThatIsRoot(t *testing.
 	}
 }
 
+func TestOnlyPortsWithACertificateOfTheirOwnAreReported(t *testing.T) {
+	var l Listing
+	now := time.Now()
+	for service, end := range map[listener.Service]time.Time{listener.CQL: now, listener.Metrics: {}, listener.Sidecar: now.Add(time.Hour),
+		listener.ManagementAPI: now} {
+		l.Listeners = append(l.Listeners, Listener{Result: listener.Result{Service: service}, Validity: Validity{NotAfter: end}})
+	}
+
+	var services []string
+	for _, c := range l.Certificates() {
+		services = append(services, c.Service)
+	}
+	if got, want := strings.Join(services, " "), "management-api sidecar"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestAFullReportSaysThatItIsIncomplete(t *testing.T) {
 	var l Listing
 	for port := range uint16(100) {
-		l.Listeners = append(l.Listeners, Listener{netip.AddrPortFrom(netip.IPv4Unspecified(), port),
-			listener.Result{Access: listener.Unknown, Detail: strings.Repeat("x", 60)}})
+		l.Listeners = append(l.Listeners, Listener{Address: netip.AddrPortFrom(netip.IPv4Unspecified(), port),
+			Result: listener.Result{Access: listener.Unknown, Detail: strings.Repeat("x", 60)}})
 	}
 	l.Listeners[99].Access = listener.Open
 
