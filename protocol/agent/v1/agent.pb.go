@@ -722,9 +722,11 @@ type InstanceFacts struct {
 	// Absent from agents that cannot take part in a migration.
 	Migration *MigrationFacts `protobuf:"bytes,160,opt,name=migration,proto3" json:"migration,omitempty"`
 	// Absent from older agents, and until the agent has examined the Cassandra that runs now.
-	Observation   *Observation `protobuf:"bytes,111,opt,name=observation,proto3" json:"observation,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Observation *Observation `protobuf:"bytes,111,opt,name=observation,proto3" json:"observation,omitempty"`
+	// What the other TLS ports of the node serve, the first to expire first. Older agents leave it out.
+	PortCertificates []*PortCertificate `protobuf:"bytes,190,rep,name=port_certificates,json=portCertificates,proto3" json:"port_certificates,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *InstanceFacts) Reset() {
@@ -939,6 +941,85 @@ func (x *InstanceFacts) GetObservation() *Observation {
 	return nil
 }
 
+func (x *InstanceFacts) GetPortCertificates() []*PortCertificate {
+	if x != nil {
+		return x.PortCertificates
+	}
+	return nil
+}
+
+// PortCertificate is the chain of a port that serves none of the node's stores.
+type PortCertificate struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Port  uint32                 `protobuf:"varint,1,opt,name=port,proto3" json:"port,omitempty"`
+	// As in Listener.
+	Service string `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`
+	// Of the leaf.
+	NotBefore *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
+	// When the first certificate of the chain expires.
+	NotAfter      *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PortCertificate) Reset() {
+	*x = PortCertificate{}
+	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PortCertificate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PortCertificate) ProtoMessage() {}
+
+func (x *PortCertificate) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PortCertificate.ProtoReflect.Descriptor instead.
+func (*PortCertificate) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *PortCertificate) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *PortCertificate) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *PortCertificate) GetNotBefore() *timestamppb.Timestamp {
+	if x != nil {
+		return x.NotBefore
+	}
+	return nil
+}
+
+func (x *PortCertificate) GetNotAfter() *timestamppb.Timestamp {
+	if x != nil {
+		return x.NotAfter
+	}
+	return nil
+}
+
 // ReloadFacts is how long a node's new files may take to be in force.
 type ReloadFacts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -955,7 +1036,7 @@ type ReloadFacts struct {
 
 func (x *ReloadFacts) Reset() {
 	*x = ReloadFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	mi := &file_agent_v1_agent_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -967,7 +1048,7 @@ func (x *ReloadFacts) String() string {
 func (*ReloadFacts) ProtoMessage() {}
 
 func (x *ReloadFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	mi := &file_agent_v1_agent_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -980,7 +1061,7 @@ func (x *ReloadFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadFacts.ProtoReflect.Descriptor instead.
 func (*ReloadFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{2}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ReloadFacts) GetWay() string {
@@ -1049,7 +1130,7 @@ type LinkFacts struct {
 
 func (x *LinkFacts) Reset() {
 	*x = LinkFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[3]
+	mi := &file_agent_v1_agent_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1142,7 @@ func (x *LinkFacts) String() string {
 func (*LinkFacts) ProtoMessage() {}
 
 func (x *LinkFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[3]
+	mi := &file_agent_v1_agent_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1155,7 @@ func (x *LinkFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFacts.ProtoReflect.Descriptor instead.
 func (*LinkFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{3}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *LinkFacts) GetUnseen() string {
@@ -1203,7 +1284,7 @@ type LinkOrders struct {
 
 func (x *LinkOrders) Reset() {
 	*x = LinkOrders{}
-	mi := &file_agent_v1_agent_proto_msgTypes[4]
+	mi := &file_agent_v1_agent_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1215,7 +1296,7 @@ func (x *LinkOrders) String() string {
 func (*LinkOrders) ProtoMessage() {}
 
 func (x *LinkOrders) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[4]
+	mi := &file_agent_v1_agent_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1228,7 +1309,7 @@ func (x *LinkOrders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkOrders.ProtoReflect.Descriptor instead.
 func (*LinkOrders) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{4}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LinkOrders) GetMethod() LinkMethod {
@@ -1262,7 +1343,7 @@ type PeerGroup struct {
 
 func (x *PeerGroup) Reset() {
 	*x = PeerGroup{}
-	mi := &file_agent_v1_agent_proto_msgTypes[5]
+	mi := &file_agent_v1_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1274,7 +1355,7 @@ func (x *PeerGroup) String() string {
 func (*PeerGroup) ProtoMessage() {}
 
 func (x *PeerGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[5]
+	mi := &file_agent_v1_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1287,7 +1368,7 @@ func (x *PeerGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerGroup.ProtoReflect.Descriptor instead.
 func (*PeerGroup) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{5}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PeerGroup) GetAddresses() [][]byte {
@@ -1314,7 +1395,7 @@ type RingView struct {
 
 func (x *RingView) Reset() {
 	*x = RingView{}
-	mi := &file_agent_v1_agent_proto_msgTypes[6]
+	mi := &file_agent_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1407,7 @@ func (x *RingView) String() string {
 func (*RingView) ProtoMessage() {}
 
 func (x *RingView) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[6]
+	mi := &file_agent_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1420,7 @@ func (x *RingView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingView.ProtoReflect.Descriptor instead.
 func (*RingView) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RingView) GetSource() string {
@@ -1385,7 +1466,7 @@ type RingMember struct {
 
 func (x *RingMember) Reset() {
 	*x = RingMember{}
-	mi := &file_agent_v1_agent_proto_msgTypes[7]
+	mi := &file_agent_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1397,7 +1478,7 @@ func (x *RingMember) String() string {
 func (*RingMember) ProtoMessage() {}
 
 func (x *RingMember) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[7]
+	mi := &file_agent_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1410,7 +1491,7 @@ func (x *RingMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingMember.ProtoReflect.Descriptor instead.
 func (*RingMember) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RingMember) GetHostId() []byte {
@@ -1462,7 +1543,7 @@ type TLSSection struct {
 
 func (x *TLSSection) Reset() {
 	*x = TLSSection{}
-	mi := &file_agent_v1_agent_proto_msgTypes[8]
+	mi := &file_agent_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1474,7 +1555,7 @@ func (x *TLSSection) String() string {
 func (*TLSSection) ProtoMessage() {}
 
 func (x *TLSSection) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[8]
+	mi := &file_agent_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,7 +1568,7 @@ func (x *TLSSection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TLSSection.ProtoReflect.Descriptor instead.
 func (*TLSSection) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TLSSection) GetEnabled() bool {
@@ -1560,7 +1641,7 @@ type JMXFacts struct {
 
 func (x *JMXFacts) Reset() {
 	*x = JMXFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[9]
+	mi := &file_agent_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1653,7 @@ func (x *JMXFacts) String() string {
 func (*JMXFacts) ProtoMessage() {}
 
 func (x *JMXFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[9]
+	mi := &file_agent_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1666,7 @@ func (x *JMXFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JMXFacts.ProtoReflect.Descriptor instead.
 func (*JMXFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JMXFacts) GetSeen() bool {
@@ -1678,7 +1759,7 @@ type ClientFacts struct {
 
 func (x *ClientFacts) Reset() {
 	*x = ClientFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[10]
+	mi := &file_agent_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1690,7 +1771,7 @@ func (x *ClientFacts) String() string {
 func (*ClientFacts) ProtoMessage() {}
 
 func (x *ClientFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[10]
+	mi := &file_agent_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1784,7 @@ func (x *ClientFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientFacts.ProtoReflect.Descriptor instead.
 func (*ClientFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ClientFacts) GetUnseen() string {
@@ -1798,7 +1879,7 @@ type SeenClient struct {
 
 func (x *SeenClient) Reset() {
 	*x = SeenClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[11]
+	mi := &file_agent_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1810,7 +1891,7 @@ func (x *SeenClient) String() string {
 func (*SeenClient) ProtoMessage() {}
 
 func (x *SeenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[11]
+	mi := &file_agent_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1823,7 +1904,7 @@ func (x *SeenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenClient.ProtoReflect.Descriptor instead.
 func (*SeenClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SeenClient) GetAddress() []byte {
@@ -1910,7 +1991,7 @@ type HealthFacts struct {
 
 func (x *HealthFacts) Reset() {
 	*x = HealthFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1922,7 +2003,7 @@ func (x *HealthFacts) String() string {
 func (*HealthFacts) ProtoMessage() {}
 
 func (x *HealthFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1935,7 +2016,7 @@ func (x *HealthFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthFacts.ProtoReflect.Descriptor instead.
 func (*HealthFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HealthFacts) GetTime() *timestamppb.Timestamp {
@@ -2028,7 +2109,7 @@ type Hints struct {
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2040,7 +2121,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2053,7 +2134,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Hints) GetHostIds() [][]byte {
@@ -2088,7 +2169,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2100,7 +2181,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2113,7 +2194,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Placement) GetReplicas() uint32 {
@@ -2159,7 +2240,7 @@ type RangeProbe struct {
 
 func (x *RangeProbe) Reset() {
 	*x = RangeProbe{}
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2171,7 +2252,7 @@ func (x *RangeProbe) String() string {
 func (*RangeProbe) ProtoMessage() {}
 
 func (x *RangeProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2184,7 +2265,7 @@ func (x *RangeProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeProbe.ProtoReflect.Descriptor instead.
 func (*RangeProbe) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RangeProbe) GetHostId() []byte {
@@ -2236,7 +2317,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2248,7 +2329,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2261,7 +2342,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ProbeAnswer) GetConsistency() string {
@@ -2299,7 +2380,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2311,7 +2392,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2324,7 +2405,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Work) GetKind() string {
@@ -2360,7 +2441,7 @@ type PlaintextClient struct {
 
 func (x *PlaintextClient) Reset() {
 	*x = PlaintextClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2372,7 +2453,7 @@ func (x *PlaintextClient) String() string {
 func (*PlaintextClient) ProtoMessage() {}
 
 func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2385,7 +2466,7 @@ func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaintextClient.ProtoReflect.Descriptor instead.
 func (*PlaintextClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PlaintextClient) GetAddress() string {
@@ -2430,7 +2511,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2442,7 +2523,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2455,7 +2536,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Finding) GetCode() string {
@@ -2519,7 +2600,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2531,7 +2612,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2544,7 +2625,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Port) GetKind() PortKind {
@@ -2579,9 +2660,10 @@ type StoreFacts struct {
 	KeystoreSha256   []byte      `protobuf:"bytes,5,opt,name=keystore_sha256,json=keystoreSha256,proto3" json:"keystore_sha256,omitempty"`
 	TruststoreSha256 []byte      `protobuf:"bytes,6,opt,name=truststore_sha256,json=truststoreSha256,proto3" json:"truststore_sha256,omitempty"`
 	// SHA-256 of the leaf's DER; empty when there is none or it cannot be read.
-	LeafSha256 []byte                 `protobuf:"bytes,7,opt,name=leaf_sha256,json=leafSha256,proto3" json:"leaf_sha256,omitempty"`
-	NotAfter   *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
-	State      InstallState           `protobuf:"varint,9,opt,name=state,proto3,enum=csm.agent.v1.InstallState" json:"state,omitempty"`
+	LeafSha256 []byte `protobuf:"bytes,7,opt,name=leaf_sha256,json=leafSha256,proto3" json:"leaf_sha256,omitempty"`
+	// When the first certificate between the leaf and its root expires. Agents up to 1.0.0 report the leaf's own end.
+	NotAfter *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
+	State    InstallState           `protobuf:"varint,9,opt,name=state,proto3,enum=csm.agent.v1.InstallState" json:"state,omitempty"`
 	// Generation of the target that is installed; 0 when CSM did not write the files.
 	Generation uint64  `protobuf:"varint,10,opt,name=generation,proto3" json:"generation,omitempty"`
 	Detail     string  `protobuf:"bytes,11,opt,name=detail,proto3" json:"detail,omitempty"`
@@ -2606,7 +2688,7 @@ type StoreFacts struct {
 
 func (x *StoreFacts) Reset() {
 	*x = StoreFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2618,7 +2700,7 @@ func (x *StoreFacts) String() string {
 func (*StoreFacts) ProtoMessage() {}
 
 func (x *StoreFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2631,7 +2713,7 @@ func (x *StoreFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreFacts.ProtoReflect.Descriptor instead.
 func (*StoreFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StoreFacts) GetStore() string {
@@ -2796,7 +2878,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2808,7 +2890,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2821,7 +2903,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JoinRequest) GetMethod() string {
@@ -2919,7 +3001,7 @@ type Possession struct {
 
 func (x *Possession) Reset() {
 	*x = Possession{}
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2931,7 +3013,7 @@ func (x *Possession) String() string {
 func (*Possession) ProtoMessage() {}
 
 func (x *Possession) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2944,7 +3026,7 @@ func (x *Possession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Possession.ProtoReflect.Descriptor instead.
 func (*Possession) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Possession) GetChain() [][]byte {
@@ -2979,7 +3061,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2991,7 +3073,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,7 +3086,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JoinResponse) GetNode() string {
@@ -3059,7 +3141,7 @@ type RenewIdentityRequest struct {
 
 func (x *RenewIdentityRequest) Reset() {
 	*x = RenewIdentityRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3071,7 +3153,7 @@ func (x *RenewIdentityRequest) String() string {
 func (*RenewIdentityRequest) ProtoMessage() {}
 
 func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3084,7 +3166,7 @@ func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityRequest.ProtoReflect.Descriptor instead.
 func (*RenewIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RenewIdentityRequest) GetCsr() []byte {
@@ -3105,7 +3187,7 @@ type RenewIdentityResponse struct {
 
 func (x *RenewIdentityResponse) Reset() {
 	*x = RenewIdentityResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3117,7 +3199,7 @@ func (x *RenewIdentityResponse) String() string {
 func (*RenewIdentityResponse) ProtoMessage() {}
 
 func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3130,7 +3212,7 @@ func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityResponse.ProtoReflect.Descriptor instead.
 func (*RenewIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RenewIdentityResponse) GetChain() [][]byte {
@@ -3161,7 +3243,7 @@ type SyncRequest struct {
 
 func (x *SyncRequest) Reset() {
 	*x = SyncRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3255,7 @@ func (x *SyncRequest) String() string {
 func (*SyncRequest) ProtoMessage() {}
 
 func (x *SyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3186,7 +3268,7 @@ func (x *SyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRequest.ProtoReflect.Descriptor instead.
 func (*SyncRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SyncRequest) GetMessage() isSyncRequest_Message {
@@ -3248,7 +3330,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3260,7 +3342,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3273,7 +3355,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Hello) GetAgent() *AgentFacts {
@@ -3339,7 +3421,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3351,7 +3433,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3364,7 +3446,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Report) GetAgent() *AgentFacts {
@@ -3433,7 +3515,7 @@ type SyncResponse struct {
 
 func (x *SyncResponse) Reset() {
 	*x = SyncResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3445,7 +3527,7 @@ func (x *SyncResponse) String() string {
 func (*SyncResponse) ProtoMessage() {}
 
 func (x *SyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3458,7 +3540,7 @@ func (x *SyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncResponse.ProtoReflect.Descriptor instead.
 func (*SyncResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SyncResponse) GetMessage() isSyncResponse_Message {
@@ -3589,7 +3671,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3601,7 +3683,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3614,7 +3696,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Target) GetNode() string {
@@ -3759,7 +3841,7 @@ type Frozen struct {
 
 func (x *Frozen) Reset() {
 	*x = Frozen{}
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3771,7 +3853,7 @@ func (x *Frozen) String() string {
 func (*Frozen) ProtoMessage() {}
 
 func (x *Frozen) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3784,7 +3866,7 @@ func (x *Frozen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frozen.ProtoReflect.Descriptor instead.
 func (*Frozen) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Frozen) GetActive() bool {
@@ -3865,7 +3947,7 @@ type StoreTarget struct {
 
 func (x *StoreTarget) Reset() {
 	*x = StoreTarget{}
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3877,7 +3959,7 @@ func (x *StoreTarget) String() string {
 func (*StoreTarget) ProtoMessage() {}
 
 func (x *StoreTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3890,7 +3972,7 @@ func (x *StoreTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreTarget.ProtoReflect.Descriptor instead.
 func (*StoreTarget) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *StoreTarget) GetStore() string {
@@ -4010,7 +4092,7 @@ type Names struct {
 
 func (x *Names) Reset() {
 	*x = Names{}
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4022,7 +4104,7 @@ func (x *Names) String() string {
 func (*Names) ProtoMessage() {}
 
 func (x *Names) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4035,7 +4117,7 @@ func (x *Names) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Names.ProtoReflect.Descriptor instead.
 func (*Names) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Names) GetDns() []string {
@@ -4088,7 +4170,7 @@ type Control struct {
 
 func (x *Control) Reset() {
 	*x = Control{}
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4100,7 +4182,7 @@ func (x *Control) String() string {
 func (*Control) ProtoMessage() {}
 
 func (x *Control) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4113,7 +4195,7 @@ func (x *Control) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Control.ProtoReflect.Descriptor instead.
 func (*Control) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Control) GetSuspended() bool {
@@ -4214,7 +4296,7 @@ type ClaimMoveRequest struct {
 
 func (x *ClaimMoveRequest) Reset() {
 	*x = ClaimMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4226,7 +4308,7 @@ func (x *ClaimMoveRequest) String() string {
 func (*ClaimMoveRequest) ProtoMessage() {}
 
 func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4239,7 +4321,7 @@ func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveRequest.ProtoReflect.Descriptor instead.
 func (*ClaimMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ClaimMoveRequest) GetNode() string {
@@ -4320,7 +4402,7 @@ type ClaimMoveResponse struct {
 
 func (x *ClaimMoveResponse) Reset() {
 	*x = ClaimMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4332,7 +4414,7 @@ func (x *ClaimMoveResponse) String() string {
 func (*ClaimMoveResponse) ProtoMessage() {}
 
 func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4345,7 +4427,7 @@ func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveResponse.ProtoReflect.Descriptor instead.
 func (*ClaimMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ClaimMoveResponse) GetClaim() string {
@@ -4391,7 +4473,7 @@ type IssueCertificateRequest struct {
 
 func (x *IssueCertificateRequest) Reset() {
 	*x = IssueCertificateRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4403,7 +4485,7 @@ func (x *IssueCertificateRequest) String() string {
 func (*IssueCertificateRequest) ProtoMessage() {}
 
 func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4416,7 +4498,7 @@ func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateRequest.ProtoReflect.Descriptor instead.
 func (*IssueCertificateRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *IssueCertificateRequest) GetClaim() string {
@@ -4471,7 +4553,7 @@ type IssueCertificateResponse struct {
 
 func (x *IssueCertificateResponse) Reset() {
 	*x = IssueCertificateResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4483,7 +4565,7 @@ func (x *IssueCertificateResponse) String() string {
 func (*IssueCertificateResponse) ProtoMessage() {}
 
 func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4496,7 +4578,7 @@ func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateResponse.ProtoReflect.Descriptor instead.
 func (*IssueCertificateResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *IssueCertificateResponse) GetChain() [][]byte {
@@ -4540,7 +4622,7 @@ type RequestProofsRequest struct {
 
 func (x *RequestProofsRequest) Reset() {
 	*x = RequestProofsRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4552,7 +4634,7 @@ func (x *RequestProofsRequest) String() string {
 func (*RequestProofsRequest) ProtoMessage() {}
 
 func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4565,7 +4647,7 @@ func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsRequest.ProtoReflect.Descriptor instead.
 func (*RequestProofsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RequestProofsRequest) GetClaim() string {
@@ -4609,7 +4691,7 @@ type RequestProofsResponse struct {
 
 func (x *RequestProofsResponse) Reset() {
 	*x = RequestProofsResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4621,7 +4703,7 @@ func (x *RequestProofsResponse) String() string {
 func (*RequestProofsResponse) ProtoMessage() {}
 
 func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4634,7 +4716,7 @@ func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsResponse.ProtoReflect.Descriptor instead.
 func (*RequestProofsResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RequestProofsResponse) GetTasks() []string {
@@ -4667,7 +4749,7 @@ type ProofTask struct {
 
 func (x *ProofTask) Reset() {
 	*x = ProofTask{}
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4679,7 +4761,7 @@ func (x *ProofTask) String() string {
 func (*ProofTask) ProtoMessage() {}
 
 func (x *ProofTask) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4692,7 +4774,7 @@ func (x *ProofTask) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofTask.ProtoReflect.Descriptor instead.
 func (*ProofTask) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ProofTask) GetTask() string {
@@ -4749,7 +4831,7 @@ type IssueProbeRequest struct {
 
 func (x *IssueProbeRequest) Reset() {
 	*x = IssueProbeRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4761,7 +4843,7 @@ func (x *IssueProbeRequest) String() string {
 func (*IssueProbeRequest) ProtoMessage() {}
 
 func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4774,7 +4856,7 @@ func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeRequest.ProtoReflect.Descriptor instead.
 func (*IssueProbeRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *IssueProbeRequest) GetTask() string {
@@ -4802,7 +4884,7 @@ type IssueProbeResponse struct {
 
 func (x *IssueProbeResponse) Reset() {
 	*x = IssueProbeResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4814,7 +4896,7 @@ func (x *IssueProbeResponse) String() string {
 func (*IssueProbeResponse) ProtoMessage() {}
 
 func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +4909,7 @@ func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeResponse.ProtoReflect.Descriptor instead.
 func (*IssueProbeResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *IssueProbeResponse) GetChain() [][]byte {
@@ -4862,7 +4944,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4874,7 +4956,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4887,7 +4969,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Proof) GetPort() *Port {
@@ -4978,7 +5060,7 @@ type ReportProofRequest struct {
 
 func (x *ReportProofRequest) Reset() {
 	*x = ReportProofRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4990,7 +5072,7 @@ func (x *ReportProofRequest) String() string {
 func (*ReportProofRequest) ProtoMessage() {}
 
 func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5003,7 +5085,7 @@ func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofRequest.ProtoReflect.Descriptor instead.
 func (*ReportProofRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReportProofRequest) GetTask() string {
@@ -5029,7 +5111,7 @@ type ReportProofResponse struct {
 
 func (x *ReportProofResponse) Reset() {
 	*x = ReportProofResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5041,7 +5123,7 @@ func (x *ReportProofResponse) String() string {
 func (*ReportProofResponse) ProtoMessage() {}
 
 func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5054,7 +5136,7 @@ func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofResponse.ProtoReflect.Descriptor instead.
 func (*ReportProofResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
 }
 
 // ProofResult tells the node what a neighbour saw.
@@ -5068,7 +5150,7 @@ type ProofResult struct {
 
 func (x *ProofResult) Reset() {
 	*x = ProofResult{}
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5080,7 +5162,7 @@ func (x *ProofResult) String() string {
 func (*ProofResult) ProtoMessage() {}
 
 func (x *ProofResult) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5093,7 +5175,7 @@ func (x *ProofResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofResult.ProtoReflect.Descriptor instead.
 func (*ProofResult) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ProofResult) GetTask() string {
@@ -5130,7 +5212,7 @@ type ReportMoveRequest struct {
 
 func (x *ReportMoveRequest) Reset() {
 	*x = ReportMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5142,7 +5224,7 @@ func (x *ReportMoveRequest) String() string {
 func (*ReportMoveRequest) ProtoMessage() {}
 
 func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5155,7 +5237,7 @@ func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveRequest.ProtoReflect.Descriptor instead.
 func (*ReportMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReportMoveRequest) GetClaim() string {
@@ -5233,7 +5315,7 @@ type MoveStep struct {
 
 func (x *MoveStep) Reset() {
 	*x = MoveStep{}
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5245,7 +5327,7 @@ func (x *MoveStep) String() string {
 func (*MoveStep) ProtoMessage() {}
 
 func (x *MoveStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5258,7 +5340,7 @@ func (x *MoveStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveStep.ProtoReflect.Descriptor instead.
 func (*MoveStep) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MoveStep) GetName() string {
@@ -5291,7 +5373,7 @@ type ReportMoveResponse struct {
 
 func (x *ReportMoveResponse) Reset() {
 	*x = ReportMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5303,7 +5385,7 @@ func (x *ReportMoveResponse) String() string {
 func (*ReportMoveResponse) ProtoMessage() {}
 
 func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5316,7 +5398,7 @@ func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveResponse.ProtoReflect.Descriptor instead.
 func (*ReportMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
 }
 
 // ReportInventoryRequest is everything the node's scan sees now.
@@ -5329,7 +5411,7 @@ type ReportInventoryRequest struct {
 
 func (x *ReportInventoryRequest) Reset() {
 	*x = ReportInventoryRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5341,7 +5423,7 @@ func (x *ReportInventoryRequest) String() string {
 func (*ReportInventoryRequest) ProtoMessage() {}
 
 func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5354,7 +5436,7 @@ func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryRequest.ProtoReflect.Descriptor instead.
 func (*ReportInventoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ReportInventoryRequest) GetFound() []*FoundCertificate {
@@ -5382,7 +5464,7 @@ type FoundCertificate struct {
 
 func (x *FoundCertificate) Reset() {
 	*x = FoundCertificate{}
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5394,7 +5476,7 @@ func (x *FoundCertificate) String() string {
 func (*FoundCertificate) ProtoMessage() {}
 
 func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5407,7 +5489,7 @@ func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundCertificate.ProtoReflect.Descriptor instead.
 func (*FoundCertificate) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FoundCertificate) GetDer() []byte {
@@ -5468,7 +5550,7 @@ type ReportInventoryResponse struct {
 
 func (x *ReportInventoryResponse) Reset() {
 	*x = ReportInventoryResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[54]
+	mi := &file_agent_v1_agent_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5480,7 +5562,7 @@ func (x *ReportInventoryResponse) String() string {
 func (*ReportInventoryResponse) ProtoMessage() {}
 
 func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[54]
+	mi := &file_agent_v1_agent_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5493,7 +5575,7 @@ func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryResponse.ProtoReflect.Descriptor instead.
 func (*ReportInventoryResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{54}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{55}
 }
 
 var File_agent_v1_agent_proto protoreflect.FileDescriptor
@@ -5512,7 +5594,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x04mode\x18\a \x01(\x0e2\x12.csm.agent.v1.ModeR\x04mode\x120\n" +
 	"\x05clock\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x05clock\x12\x1b\n" +
 	"\x04hold\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x04hold\x127\n" +
-	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\xc8\t\n" +
+	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\x9d\n" +
+	"\n" +
 	"\rInstanceFacts\x12*\n" +
 	"\fcluster_name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\vclusterName\x12\x1f\n" +
 	"\ahost_id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06hostId\x12(\n" +
@@ -5545,7 +5628,14 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x06reload\x18\x96\x01 \x01(\v2\x19.csm.agent.v1.ReloadFactsR\x06reload\x12+\n" +
 	"\flink_sources\x18- \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\vlinkSources\x12;\n" +
 	"\tmigration\x18\xa0\x01 \x01(\v2\x1c.csm.agent.v1.MigrationFactsR\tmigration\x12;\n" +
-	"\vobservation\x18o \x01(\v2\x19.csm.agent.v1.ObservationR\vobservation\"\xaa\x01\n" +
+	"\vobservation\x18o \x01(\v2\x19.csm.agent.v1.ObservationR\vobservation\x12S\n" +
+	"\x11port_certificates\x18\xbe\x01 \x03(\v2\x1d.csm.agent.v1.PortCertificateB\x06\xea\xe0\x18\x02\x10\bR\x10portCertificates\"\xbb\x01\n" +
+	"\x0fPortCertificate\x12\x12\n" +
+	"\x04port\x18\x01 \x01(\rR\x04port\x12 \n" +
+	"\aservice\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b R\aservice\x129\n" +
+	"\n" +
+	"not_before\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tnotBefore\x127\n" +
+	"\tnot_after\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\bnotAfter\"\xaa\x01\n" +
 	"\vReloadFacts\x12\x18\n" +
 	"\x03way\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x03way\x121\n" +
 	"\x06within\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06within\x12\x1c\n" +
@@ -6047,7 +6137,7 @@ func file_agent_v1_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_agent_v1_agent_proto_goTypes = []any{
 	(Mode)(0),                            // 0: csm.agent.v1.Mode
 	(StoreFormat)(0),                     // 1: csm.agent.v1.StoreFormat
@@ -6060,209 +6150,213 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(MoveOutcome)(0),                     // 8: csm.agent.v1.MoveOutcome
 	(*AgentFacts)(nil),                   // 9: csm.agent.v1.AgentFacts
 	(*InstanceFacts)(nil),                // 10: csm.agent.v1.InstanceFacts
-	(*ReloadFacts)(nil),                  // 11: csm.agent.v1.ReloadFacts
-	(*LinkFacts)(nil),                    // 12: csm.agent.v1.LinkFacts
-	(*LinkOrders)(nil),                   // 13: csm.agent.v1.LinkOrders
-	(*PeerGroup)(nil),                    // 14: csm.agent.v1.PeerGroup
-	(*RingView)(nil),                     // 15: csm.agent.v1.RingView
-	(*RingMember)(nil),                   // 16: csm.agent.v1.RingMember
-	(*TLSSection)(nil),                   // 17: csm.agent.v1.TLSSection
-	(*JMXFacts)(nil),                     // 18: csm.agent.v1.JMXFacts
-	(*ClientFacts)(nil),                  // 19: csm.agent.v1.ClientFacts
-	(*SeenClient)(nil),                   // 20: csm.agent.v1.SeenClient
-	(*HealthFacts)(nil),                  // 21: csm.agent.v1.HealthFacts
-	(*Hints)(nil),                        // 22: csm.agent.v1.Hints
-	(*Placement)(nil),                    // 23: csm.agent.v1.Placement
-	(*RangeProbe)(nil),                   // 24: csm.agent.v1.RangeProbe
-	(*ProbeAnswer)(nil),                  // 25: csm.agent.v1.ProbeAnswer
-	(*Work)(nil),                         // 26: csm.agent.v1.Work
-	(*PlaintextClient)(nil),              // 27: csm.agent.v1.PlaintextClient
-	(*Finding)(nil),                      // 28: csm.agent.v1.Finding
-	(*Port)(nil),                         // 29: csm.agent.v1.Port
-	(*StoreFacts)(nil),                   // 30: csm.agent.v1.StoreFacts
-	(*JoinRequest)(nil),                  // 31: csm.agent.v1.JoinRequest
-	(*Possession)(nil),                   // 32: csm.agent.v1.Possession
-	(*JoinResponse)(nil),                 // 33: csm.agent.v1.JoinResponse
-	(*RenewIdentityRequest)(nil),         // 34: csm.agent.v1.RenewIdentityRequest
-	(*RenewIdentityResponse)(nil),        // 35: csm.agent.v1.RenewIdentityResponse
-	(*SyncRequest)(nil),                  // 36: csm.agent.v1.SyncRequest
-	(*Hello)(nil),                        // 37: csm.agent.v1.Hello
-	(*Report)(nil),                       // 38: csm.agent.v1.Report
-	(*SyncResponse)(nil),                 // 39: csm.agent.v1.SyncResponse
-	(*Target)(nil),                       // 40: csm.agent.v1.Target
-	(*Frozen)(nil),                       // 41: csm.agent.v1.Frozen
-	(*StoreTarget)(nil),                  // 42: csm.agent.v1.StoreTarget
-	(*Names)(nil),                        // 43: csm.agent.v1.Names
-	(*Control)(nil),                      // 44: csm.agent.v1.Control
-	(*ClaimMoveRequest)(nil),             // 45: csm.agent.v1.ClaimMoveRequest
-	(*ClaimMoveResponse)(nil),            // 46: csm.agent.v1.ClaimMoveResponse
-	(*IssueCertificateRequest)(nil),      // 47: csm.agent.v1.IssueCertificateRequest
-	(*IssueCertificateResponse)(nil),     // 48: csm.agent.v1.IssueCertificateResponse
-	(*RequestProofsRequest)(nil),         // 49: csm.agent.v1.RequestProofsRequest
-	(*RequestProofsResponse)(nil),        // 50: csm.agent.v1.RequestProofsResponse
-	(*ProofTask)(nil),                    // 51: csm.agent.v1.ProofTask
-	(*IssueProbeRequest)(nil),            // 52: csm.agent.v1.IssueProbeRequest
-	(*IssueProbeResponse)(nil),           // 53: csm.agent.v1.IssueProbeResponse
-	(*Proof)(nil),                        // 54: csm.agent.v1.Proof
-	(*ReportProofRequest)(nil),           // 55: csm.agent.v1.ReportProofRequest
-	(*ReportProofResponse)(nil),          // 56: csm.agent.v1.ReportProofResponse
-	(*ProofResult)(nil),                  // 57: csm.agent.v1.ProofResult
-	(*ReportMoveRequest)(nil),            // 58: csm.agent.v1.ReportMoveRequest
-	(*MoveStep)(nil),                     // 59: csm.agent.v1.MoveStep
-	(*ReportMoveResponse)(nil),           // 60: csm.agent.v1.ReportMoveResponse
-	(*ReportInventoryRequest)(nil),       // 61: csm.agent.v1.ReportInventoryRequest
-	(*FoundCertificate)(nil),             // 62: csm.agent.v1.FoundCertificate
-	(*ReportInventoryResponse)(nil),      // 63: csm.agent.v1.ReportInventoryResponse
-	(*timestamppb.Timestamp)(nil),        // 64: google.protobuf.Timestamp
-	(*ControllerChoice)(nil),             // 65: csm.agent.v1.ControllerChoice
-	(*MigrationFacts)(nil),               // 66: csm.agent.v1.MigrationFacts
-	(*Observation)(nil),                  // 67: csm.agent.v1.Observation
-	(*durationpb.Duration)(nil),          // 68: google.protobuf.Duration
-	(*Controllers)(nil),                  // 69: csm.agent.v1.Controllers
-	(*MigrationTarget)(nil),              // 70: csm.agent.v1.MigrationTarget
-	(*UsageTarget)(nil),                  // 71: csm.agent.v1.UsageTarget
-	(*ProtectionTarget)(nil),             // 72: csm.agent.v1.ProtectionTarget
-	(*Signing)(nil),                      // 73: csm.agent.v1.Signing
-	(*PlaceOrderRequest)(nil),            // 74: csm.agent.v1.PlaceOrderRequest
-	(*ReportSecurityEventsRequest)(nil),  // 75: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 76: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 77: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 78: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 79: csm.agent.v1.GetRingLoginRequest
-	(*PlaceOrderResponse)(nil),           // 80: csm.agent.v1.PlaceOrderResponse
-	(*ReportSecurityEventsResponse)(nil), // 81: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 82: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 83: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 84: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 85: csm.agent.v1.GetRingLoginResponse
+	(*PortCertificate)(nil),              // 11: csm.agent.v1.PortCertificate
+	(*ReloadFacts)(nil),                  // 12: csm.agent.v1.ReloadFacts
+	(*LinkFacts)(nil),                    // 13: csm.agent.v1.LinkFacts
+	(*LinkOrders)(nil),                   // 14: csm.agent.v1.LinkOrders
+	(*PeerGroup)(nil),                    // 15: csm.agent.v1.PeerGroup
+	(*RingView)(nil),                     // 16: csm.agent.v1.RingView
+	(*RingMember)(nil),                   // 17: csm.agent.v1.RingMember
+	(*TLSSection)(nil),                   // 18: csm.agent.v1.TLSSection
+	(*JMXFacts)(nil),                     // 19: csm.agent.v1.JMXFacts
+	(*ClientFacts)(nil),                  // 20: csm.agent.v1.ClientFacts
+	(*SeenClient)(nil),                   // 21: csm.agent.v1.SeenClient
+	(*HealthFacts)(nil),                  // 22: csm.agent.v1.HealthFacts
+	(*Hints)(nil),                        // 23: csm.agent.v1.Hints
+	(*Placement)(nil),                    // 24: csm.agent.v1.Placement
+	(*RangeProbe)(nil),                   // 25: csm.agent.v1.RangeProbe
+	(*ProbeAnswer)(nil),                  // 26: csm.agent.v1.ProbeAnswer
+	(*Work)(nil),                         // 27: csm.agent.v1.Work
+	(*PlaintextClient)(nil),              // 28: csm.agent.v1.PlaintextClient
+	(*Finding)(nil),                      // 29: csm.agent.v1.Finding
+	(*Port)(nil),                         // 30: csm.agent.v1.Port
+	(*StoreFacts)(nil),                   // 31: csm.agent.v1.StoreFacts
+	(*JoinRequest)(nil),                  // 32: csm.agent.v1.JoinRequest
+	(*Possession)(nil),                   // 33: csm.agent.v1.Possession
+	(*JoinResponse)(nil),                 // 34: csm.agent.v1.JoinResponse
+	(*RenewIdentityRequest)(nil),         // 35: csm.agent.v1.RenewIdentityRequest
+	(*RenewIdentityResponse)(nil),        // 36: csm.agent.v1.RenewIdentityResponse
+	(*SyncRequest)(nil),                  // 37: csm.agent.v1.SyncRequest
+	(*Hello)(nil),                        // 38: csm.agent.v1.Hello
+	(*Report)(nil),                       // 39: csm.agent.v1.Report
+	(*SyncResponse)(nil),                 // 40: csm.agent.v1.SyncResponse
+	(*Target)(nil),                       // 41: csm.agent.v1.Target
+	(*Frozen)(nil),                       // 42: csm.agent.v1.Frozen
+	(*StoreTarget)(nil),                  // 43: csm.agent.v1.StoreTarget
+	(*Names)(nil),                        // 44: csm.agent.v1.Names
+	(*Control)(nil),                      // 45: csm.agent.v1.Control
+	(*ClaimMoveRequest)(nil),             // 46: csm.agent.v1.ClaimMoveRequest
+	(*ClaimMoveResponse)(nil),            // 47: csm.agent.v1.ClaimMoveResponse
+	(*IssueCertificateRequest)(nil),      // 48: csm.agent.v1.IssueCertificateRequest
+	(*IssueCertificateResponse)(nil),     // 49: csm.agent.v1.IssueCertificateResponse
+	(*RequestProofsRequest)(nil),         // 50: csm.agent.v1.RequestProofsRequest
+	(*RequestProofsResponse)(nil),        // 51: csm.agent.v1.RequestProofsResponse
+	(*ProofTask)(nil),                    // 52: csm.agent.v1.ProofTask
+	(*IssueProbeRequest)(nil),            // 53: csm.agent.v1.IssueProbeRequest
+	(*IssueProbeResponse)(nil),           // 54: csm.agent.v1.IssueProbeResponse
+	(*Proof)(nil),                        // 55: csm.agent.v1.Proof
+	(*ReportProofRequest)(nil),           // 56: csm.agent.v1.ReportProofRequest
+	(*ReportProofResponse)(nil),          // 57: csm.agent.v1.ReportProofResponse
+	(*ProofResult)(nil),                  // 58: csm.agent.v1.ProofResult
+	(*ReportMoveRequest)(nil),            // 59: csm.agent.v1.ReportMoveRequest
+	(*MoveStep)(nil),                     // 60: csm.agent.v1.MoveStep
+	(*ReportMoveResponse)(nil),           // 61: csm.agent.v1.ReportMoveResponse
+	(*ReportInventoryRequest)(nil),       // 62: csm.agent.v1.ReportInventoryRequest
+	(*FoundCertificate)(nil),             // 63: csm.agent.v1.FoundCertificate
+	(*ReportInventoryResponse)(nil),      // 64: csm.agent.v1.ReportInventoryResponse
+	(*timestamppb.Timestamp)(nil),        // 65: google.protobuf.Timestamp
+	(*ControllerChoice)(nil),             // 66: csm.agent.v1.ControllerChoice
+	(*MigrationFacts)(nil),               // 67: csm.agent.v1.MigrationFacts
+	(*Observation)(nil),                  // 68: csm.agent.v1.Observation
+	(*durationpb.Duration)(nil),          // 69: google.protobuf.Duration
+	(*Controllers)(nil),                  // 70: csm.agent.v1.Controllers
+	(*MigrationTarget)(nil),              // 71: csm.agent.v1.MigrationTarget
+	(*UsageTarget)(nil),                  // 72: csm.agent.v1.UsageTarget
+	(*ProtectionTarget)(nil),             // 73: csm.agent.v1.ProtectionTarget
+	(*Signing)(nil),                      // 74: csm.agent.v1.Signing
+	(*PlaceOrderRequest)(nil),            // 75: csm.agent.v1.PlaceOrderRequest
+	(*ReportSecurityEventsRequest)(nil),  // 76: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 77: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 78: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 79: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 80: csm.agent.v1.GetRingLoginRequest
+	(*PlaceOrderResponse)(nil),           // 81: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 82: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 83: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 84: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 85: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 86: csm.agent.v1.GetRingLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
-	64,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
-	65,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
-	28,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
-	17,  // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
-	17,  // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
-	18,  // 6: csm.agent.v1.InstanceFacts.jmx:type_name -> csm.agent.v1.JMXFacts
-	19,  // 7: csm.agent.v1.InstanceFacts.clients:type_name -> csm.agent.v1.ClientFacts
-	15,  // 8: csm.agent.v1.InstanceFacts.ring:type_name -> csm.agent.v1.RingView
-	12,  // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
-	21,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
-	11,  // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
-	66,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
-	67,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
-	68,  // 14: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
-	64,  // 15: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
-	64,  // 16: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
-	64,  // 17: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
-	5,   // 18: csm.agent.v1.LinkOrders.method:type_name -> csm.agent.v1.LinkMethod
-	14,  // 19: csm.agent.v1.LinkOrders.groups:type_name -> csm.agent.v1.PeerGroup
-	16,  // 20: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
-	6,   // 21: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
-	27,  // 22: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
-	64,  // 23: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
-	20,  // 24: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
-	64,  // 25: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
-	24,  // 26: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
-	26,  // 27: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
-	23,  // 28: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
-	22,  // 29: csm.agent.v1.HealthFacts.hints:type_name -> csm.agent.v1.Hints
-	25,  // 30: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
-	3,   // 31: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
-	1,   // 32: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	64,  // 33: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
-	2,   // 34: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
-	29,  // 35: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
-	43,  // 36: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	64,  // 37: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	9,   // 38: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 39: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
-	32,  // 40: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
-	43,  // 41: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
-	37,  // 42: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
-	38,  // 43: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
-	9,   // 44: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 45: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
-	30,  // 46: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
-	9,   // 47: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 48: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
-	30,  // 49: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
-	40,  // 50: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
-	51,  // 51: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	57,  // 52: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
-	44,  // 53: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	69,  // 54: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	42,  // 55: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	41,  // 56: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	64,  // 57: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	13,  // 58: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
-	70,  // 59: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	71,  // 60: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	72,  // 61: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
-	64,  // 62: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	64,  // 63: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	43,  // 64: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	64,  // 65: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	7,   // 66: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	73,  // 67: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
-	64,  // 68: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	7,   // 69: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	64,  // 70: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	64,  // 71: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	29,  // 72: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	29,  // 73: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	64,  // 74: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	29,  // 75: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,   // 76: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	68,  // 77: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	64,  // 78: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	54,  // 79: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	54,  // 80: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	8,   // 81: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	30,  // 82: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	54,  // 83: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	68,  // 84: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	59,  // 85: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	64,  // 86: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	64,  // 87: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	62,  // 88: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	31,  // 89: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	34,  // 90: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	36,  // 91: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	45,  // 92: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	47,  // 93: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	74,  // 94: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
-	49,  // 95: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	52,  // 96: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	55,  // 97: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	58,  // 98: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	75,  // 99: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	76,  // 100: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	61,  // 101: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	77,  // 102: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	78,  // 103: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	79,  // 104: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	33,  // 105: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	35,  // 106: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	39,  // 107: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	46,  // 108: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	48,  // 109: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	80,  // 110: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
-	50,  // 111: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	53,  // 112: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	56,  // 113: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	60,  // 114: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	81,  // 115: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	82,  // 116: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	63,  // 117: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	83,  // 118: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	84,  // 119: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	85,  // 120: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	105, // [105:121] is the sub-list for method output_type
-	89,  // [89:105] is the sub-list for method input_type
-	89,  // [89:89] is the sub-list for extension type_name
-	89,  // [89:89] is the sub-list for extension extendee
-	0,   // [0:89] is the sub-list for field type_name
+	65,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
+	66,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
+	29,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
+	18,  // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
+	18,  // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
+	19,  // 6: csm.agent.v1.InstanceFacts.jmx:type_name -> csm.agent.v1.JMXFacts
+	20,  // 7: csm.agent.v1.InstanceFacts.clients:type_name -> csm.agent.v1.ClientFacts
+	16,  // 8: csm.agent.v1.InstanceFacts.ring:type_name -> csm.agent.v1.RingView
+	13,  // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
+	22,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
+	12,  // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
+	67,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
+	68,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
+	11,  // 14: csm.agent.v1.InstanceFacts.port_certificates:type_name -> csm.agent.v1.PortCertificate
+	65,  // 15: csm.agent.v1.PortCertificate.not_before:type_name -> google.protobuf.Timestamp
+	65,  // 16: csm.agent.v1.PortCertificate.not_after:type_name -> google.protobuf.Timestamp
+	69,  // 17: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
+	65,  // 18: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
+	65,  // 19: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
+	65,  // 20: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
+	5,   // 21: csm.agent.v1.LinkOrders.method:type_name -> csm.agent.v1.LinkMethod
+	15,  // 22: csm.agent.v1.LinkOrders.groups:type_name -> csm.agent.v1.PeerGroup
+	17,  // 23: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
+	6,   // 24: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
+	28,  // 25: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
+	65,  // 26: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
+	21,  // 27: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
+	65,  // 28: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
+	25,  // 29: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
+	27,  // 30: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
+	24,  // 31: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
+	23,  // 32: csm.agent.v1.HealthFacts.hints:type_name -> csm.agent.v1.Hints
+	26,  // 33: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
+	3,   // 34: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
+	1,   // 35: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
+	65,  // 36: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	2,   // 37: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
+	30,  // 38: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
+	44,  // 39: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
+	65,  // 40: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	9,   // 41: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 42: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
+	33,  // 43: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
+	44,  // 44: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
+	38,  // 45: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
+	39,  // 46: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
+	9,   // 47: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 48: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
+	31,  // 49: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
+	9,   // 50: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 51: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
+	31,  // 52: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
+	41,  // 53: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
+	52,  // 54: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
+	58,  // 55: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	45,  // 56: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
+	70,  // 57: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	43,  // 58: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	42,  // 59: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	65,  // 60: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	14,  // 61: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
+	71,  // 62: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	72,  // 63: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
+	73,  // 64: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	65,  // 65: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	65,  // 66: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	44,  // 67: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	65,  // 68: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	7,   // 69: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	74,  // 70: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
+	65,  // 71: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	7,   // 72: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	65,  // 73: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	65,  // 74: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	30,  // 75: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	30,  // 76: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	65,  // 77: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	30,  // 78: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 79: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	69,  // 80: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	65,  // 81: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	55,  // 82: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	55,  // 83: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 84: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	31,  // 85: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	55,  // 86: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	69,  // 87: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	60,  // 88: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	65,  // 89: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	65,  // 90: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	63,  // 91: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	32,  // 92: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	35,  // 93: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	37,  // 94: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	46,  // 95: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	48,  // 96: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	75,  // 97: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
+	50,  // 98: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	53,  // 99: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	56,  // 100: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	59,  // 101: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	76,  // 102: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	77,  // 103: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	62,  // 104: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	78,  // 105: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	79,  // 106: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	80,  // 107: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	34,  // 108: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	36,  // 109: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	40,  // 110: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	47,  // 111: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	49,  // 112: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	81,  // 113: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	51,  // 114: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	54,  // 115: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	57,  // 116: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	61,  // 117: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	82,  // 118: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	83,  // 119: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	64,  // 120: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	84,  // 121: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	85,  // 122: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	86,  // 123: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	108, // [108:124] is the sub-list for method output_type
+	92,  // [92:108] is the sub-list for method input_type
+	92,  // [92:92] is the sub-list for extension type_name
+	92,  // [92:92] is the sub-list for extension extendee
+	0,   // [0:92] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -6276,15 +6370,15 @@ func file_agent_v1_agent_proto_init() {
 	file_agent_v1_migration_proto_init()
 	file_agent_v1_observation_proto_init()
 	file_agent_v1_order_proto_init()
-	file_agent_v1_agent_proto_msgTypes[14].OneofWrappers = []any{}
-	file_agent_v1_agent_proto_msgTypes[22].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[15].OneofWrappers = []any{}
+	file_agent_v1_agent_proto_msgTypes[23].OneofWrappers = []any{
 		(*JoinRequest_Possession)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[27].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[28].OneofWrappers = []any{
 		(*SyncRequest_Hello)(nil),
 		(*SyncRequest_Report)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[30].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[31].OneofWrappers = []any{
 		(*SyncResponse_Target)(nil),
 		(*SyncResponse_ProofTask)(nil),
 		(*SyncResponse_ProofResult)(nil),
@@ -6297,7 +6391,7 @@ func file_agent_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_agent_proto_rawDesc), len(file_agent_v1_agent_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   55,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
@@ -26,7 +27,7 @@ var (
 		Doc: "A CA outside CSM rejected a request, or its answer was wrong or lost. CSM does not send the request again by itself."})
 	signerLate = health.Define(health.Kind{Type: "signer-late", Scope: health.Cluster, Severity: health.Warning, Worst: health.Error,
 		Check: health.CheckExpiry,
-		Doc: "A CA outside CSM is unreachable, or has not answered for an hour, or a restore holds its orders. " +
+		Doc: "A CA outside CSM is unreachable, or has not answered for an hour, or CSM holds its orders back. " +
 			"It is an error once half of the time for that has passed."})
 	notRevoked = health.Define(health.Kind{Type: "revocation-not-forwarded", Scope: health.Node, Severity: health.Warning,
 		Check: health.CheckExpiry, Advice: true, Doc: "A certificate of another CA is revoked in CSM, but CSM could not revoke it at that CA."})
@@ -34,6 +35,8 @@ var (
 		Check: health.CheckAgents, Advice: true, Doc: "A cluster names another CA, but the CQL port of a node has no keystore of its own."})
 	rootTrusted = health.Define(health.Kind{Type: "cql-ca-trusted", Scope: health.Cluster, Severity: health.Warning,
 		Check: health.CheckAgents, Advice: true, Doc: "A node's truststore holds the root of the CA that should only sign for its CQL port."})
+	revokedChain = health.Define(health.Kind{Type: "cql-ca-revoked", Scope: health.Cluster, Severity: health.Error,
+		Check: health.CheckAgents, Runbook: "ca-compromised", Doc: "A CQL port serves a chain of another CA in which a CA is revoked."})
 	weakChain = health.Define(health.Kind{Type: "cql-ca-weak", Scope: health.Cluster, Severity: health.Warning,
 		Check: health.CheckRules, Advice: true, Doc: "The CQL ports serve a chain of another CA that is below CSM's minimum."})
 )
@@ -94,11 +97,29 @@ func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
 			len(x.Trusting), len(x.Nodes), resource.Last(x.Trusting[0])).
 			Do("give the applications certificates from CSM, then remove that root from the truststores"))
 	}
+	if x.RevokedCA != nil {
+		out = append(out, judgeRevokedChain(cluster, x))
+	}
 	if x.Weak != "" {
 		out = append(out, weakChain.On(cluster, "the CQL ports serve a chain below CSM's minimum: %s", x.Weak).
 			Do("have the CA sign with SHA-384 under keys of P-384 or RSA-4096"))
 	}
 	return out
+}
+
+func judgeRevokedChain(cluster string, x orders.Standing) health.Condition {
+	id, ca := resource.Last(cluster), resource.Parent(x.RevokedCA.Name)
+	c := revokedChain.On(cluster, "%d of %d nodes, such as %s, serve a chain with the revoked CA %s", len(x.UnderRevoked), len(x.Nodes),
+		resource.Last(x.UnderRevoked[0]), authority.ShortName(x.RevokedCA.Name))
+
+	switch {
+	case x.Authority != ca:
+		return c.Fix("the cluster has named another CA; {} shows what the node waits for", "csm why "+resource.Short(x.UnderRevoked[0]))
+	case x.RevokedCA.Kind == authority.Root:
+		return c.Fix("pin a new root with `csm ca set-signer`, and run {}; --own goes back to CSM's CA",
+			"csm cluster set-cql-ca "+id+" --ca NEW --reason WHY")
+	}
+	return c.Fix("have another intermediate sign the new orders, which {} lists", "csm ca orders "+resource.Last(ca))
 }
 
 // judgeOrders judges the unanswered orders of one cluster, oldest first. isHeld is true after a restore. It is pure.
@@ -120,8 +141,14 @@ func judgeOrders(s orders.Settings, all []orders.Order, isHeld bool, now time.Ti
 		return out
 	}
 	first, urgent := open[0], slices.ContainsFunc(open, func(o orders.Order) bool { return isUrgent(o, now) })
+	troubled := slices.IndexFunc(open, func(o orders.Order) bool { return o.Problem != "" })
 
 	if s.Signer == signer.Person {
+		if troubled >= 0 {
+			o := open[troubled]
+			out = append(out, signerLate.On(o.Cluster, "the order of %s does not reach %s: %s", resource.Last(o.Node), ca, o.Problem).
+				From(o.CreateTime).WorstIf(urgent).Fix("{} shows what to do for each order", "csm ca orders "+ca))
+		}
 		return append(out, ordersWait.On(first.Cluster, "requests that wait to be signed by %s: %d%s", ca, len(open), deadline(open)).
 			From(first.CreateTime).WorstIf(urgent).
 			Fix("run {}, have the requests signed, and return them with `csm ca answer "+ca+" FOLDER`", "csm ca orders "+ca+" --out-dir requests"))
@@ -134,8 +161,8 @@ func judgeOrders(s orders.Settings, all []orders.Order, isHeld bool, now time.Ti
 	}
 
 	why := "it has not answered yet"
-	if i := slices.IndexFunc(open, func(o orders.Order) bool { return o.Problem != "" }); i >= 0 {
-		why = open[i].Problem
+	if troubled >= 0 {
+		why = open[troubled].Problem
 	} else if !urgent && now.Sub(first.CreateTime) < patience {
 		return out
 	}
