@@ -10,6 +10,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"net/netip"
 	"slices"
 
@@ -247,12 +248,19 @@ func readViewRows(ctx context.Context, q state.Querier, first, last string) ([]v
 
 // withMembers loads each distinct member list once. Loading it per node would repeat up to 1,000 members in each row.
 func withMembers(ctx context.Context, q state.Querier, rows []viewRow) ([]View, error) {
+	if len(rows) == 0 {
+		return []View{}, nil
+	}
+	held, err := heldViews(ctx, q, rows[0].cluster)
+	if err != nil {
+		return nil, fmt.Errorf("list the views of %s: %w", rows[0].cluster, err)
+	}
+
 	known := map[string]*decodedView{}
 	out := make([]View, 0, len(rows))
 	for _, x := range rows {
 		d, ok := known[string(x.sum)]
-		if !ok {
-			var err error
+		if !ok && held[string(x.sum)] {
 			if d, err = readView(ctx, q, x); err != nil {
 				return nil, err
 			}
@@ -280,26 +288,34 @@ type decodedView struct {
 // It has room for the views of a large rack that restarts.
 var decodedViews, _ = lru.New(192) // fails only for a size below one
 
-// readView returns nil if the state lacks the view.
+// heldViews returns the hashes of a cluster's views. A lookup of each would read the bodies that it passes, which are large.
+func heldViews(ctx context.Context, q state.Querier, cluster string) (map[string]bool, error) {
+	held := map[string]bool{}
+	_, err := state.Collect(ctx, q, func(r state.Scanner) (sum []byte, err error) {
+		err = r.Scan(&sum)
+		held[string(sum)] = true
+		return sum, err
+	}, `SELECT sha256 FROM ring_views WHERE cluster = ?`, cluster)
+	return held, err
+}
+
+// readView reads a view that the state holds.
 func readView(ctx context.Context, q state.Querier, x viewRow) (*decodedView, error) {
 	cached, _ := decodedViews.Get(string(x.sum))
-	d, isDecoded := cached.(*decodedView)
+	if d, isDecoded := cached.(*decodedView); isDecoded {
+		return d, nil
+	}
 
 	var encoded []byte
-	found, err := state.Found(q.QueryRowContext(ctx, `SELECT iif(?, NULL, view) FROM ring_views WHERE cluster = ? AND sha256 = ?`,
-		isDecoded, x.cluster, x.sum).Scan(&encoded))
-	switch {
-	case !found:
-		return nil, err
-	case isDecoded:
-		return d, nil
+	if err := q.QueryRowContext(ctx, `SELECT view FROM ring_views WHERE cluster = ? AND sha256 = ?`, x.cluster, x.sum).Scan(&encoded); err != nil {
+		return nil, fmt.Errorf("read the view of %s: %w", x.view.Node, err)
 	}
 
 	var v agentv1.RingView
 	if err := proto.Unmarshal(encoded, &v); err != nil {
 		return nil, fault.Wrap(err, fault.Internal, "bad-row", "the ring that %s sees cannot be read", x.view.Node)
 	}
-	d = &decodedView{newSharedView(decodePeers(&v)), !v.Truncated && v.Error == "", v.Error}
+	d := &decodedView{newSharedView(decodePeers(&v)), !v.Truncated && v.Error == "", v.Error}
 	decodedViews.Add(string(x.sum), d)
 	return d, nil
 }

@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"syscall"
 	"testing"
@@ -45,7 +44,7 @@ func BenchmarkSecuring(b *testing.B) {
 				b.ReportMetric(float64(countRounds(w.spans)), "rounds")
 				b.ReportMetric(took.Hours(), "hours")
 				b.ReportMetric(w.controllerTime.Seconds(), "processor-s")
-				if pace == "by-rack" && took > 0 {
+				if pace == "by-rack" {
 					b.ReportMetric(w.renewAll().Minutes(), "renewal-min")
 				}
 			})
@@ -108,9 +107,6 @@ func (w *world) secureBusyRing() time.Duration {
 			w.keepDown(victim)
 		}
 
-		if len(w.spans) > 240 && os.Getenv("SHORT") != "" { // TEMP
-			return 0
-		}
 		if w.status.State == migration.Halted || w.now().Sub(began) > largeLimit {
 			w.failf("after %s: got the state %s (%s), want done", w.now().Sub(began), w.status.State, w.status.Note)
 		}
