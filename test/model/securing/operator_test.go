@@ -119,7 +119,7 @@ func (w *world) begin(spec migration.Spec) {
 	w.must(err)
 	w.logf("the operator starts %s", resource.Last(w.status.Name))
 
-	w.acceptsOutage = len(plan.Outages) > 0
+	w.acceptsOutage, w.lastRestarted = len(plan.Outages) > 0, nil
 	w.runs, w.started = append(w.runs, w.status.Name), w.started+1
 	w.readStatus()
 }
@@ -157,7 +157,7 @@ func (w *world) send(c *clusterv1.SetMigration) {
 	w.must(w.migrations.Set(w.ctx, c, w.actor))
 
 	w.readStatus()
-	w.idle = 0
+	w.idle, w.uncalled = 0, time.Time{}
 }
 
 // sendLogins is `csm cluster secure` on a run that has begun.
