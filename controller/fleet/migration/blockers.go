@@ -35,6 +35,10 @@ func (d *draft) startBlockers() []Reason {
 			continue
 		}
 		if why := unfitReasons(n); why != nil {
+			if d.missing[m.node] == agentAway && canCatchUp(n) {
+				why[0].Remedy = "if its Cassandra is down too, run `csm cluster health " + resource.Last(d.Spec.Cluster) +
+					" --ask`, and plan again. Otherwise " + why[0].Remedy
+			}
 			out = append(out, why...)
 		} else if why := d.weakeningReasons(d.facts, m); why != nil {
 			out = append(out, why...)
@@ -43,7 +47,8 @@ func (d *draft) startBlockers() []Reason {
 		}
 	}
 	if d.Spec.ByRack && d.whyNarrow != "" {
-		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + d.whyNarrow, Remedy: "leave out --by-rack and --whole-racks"})
+		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + d.whyNarrow,
+			Remedy: "leave out --by-rack and --whole-racks. They need three racks, and NetworkTopologyStrategy for each keyspace with several replicas"})
 	}
 
 	if len(out) > 0 || d.Secure == nil {

@@ -24,8 +24,8 @@ func (f *facts) noteMissing() {
 	}
 
 	for _, x := range f.rolloutGates {
-		n := f.node(x.Node)
-		if n == nil || f.isPod(x.Node) || x.Code != memberDown && x.Code != agentAway {
+		n, isOutage := f.node(x.Node), x.Code == memberDown || x.Code == agentAway
+		if !isOutage || n == nil || f.isPod(x.Node) {
 			continue
 		}
 
@@ -49,7 +49,11 @@ func isServing(n *move.Standing) bool { return n.Connected && n.Running }
 // mayBeCutOff reports whether a node that has just restarted runs, but a peer sees it down. Its new settings may be the cause.
 func (r *run) mayBeCutOff(f facts, node string) bool {
 	m := r.member(node)
-	isRecent := node == r.Last || r.Spec.ByRack && m != nil && m.Done && f.shareRack(node, r.Last)
+	if m == nil || r.Last == "" {
+		return false
+	}
+
+	isRecent := node == r.Last || r.Spec.ByRack && m.Done && f.shareRack(node, r.Last)
 	return isRecent && isServing(f.node(node))
 }
 

@@ -121,7 +121,10 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 		case "other-unproved":
 			r.Message = resource.Short(r.Node) + " has moved and is not proved"
 		case memberDown:
-			r.Remedy = "start it; if it is gone for good, run `nodetool removenode` and `csm node remove`"
+			r.Remedy = "start it; if it is gone for good, run `nodetool removenode`"
+			if r.Node != "" {
+				r.Remedy += " and `csm node remove " + resource.Short(r.Node) + " --reason ...`"
+			}
 		}
 	}
 	if len(f.rolloutGates) > 0 && isWindow(f.rolloutGates[0]) {

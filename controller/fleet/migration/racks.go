@@ -70,7 +70,8 @@ func (f facts) hasWeakAuth() bool {
 
 // usesLogins reports whether a node may ask for logins during a pass.
 func (r *run) usesLogins(f facts, pass int) bool {
-	return f.hasLogins || r.Secure != nil && r.Secure.runs(StageLogins) && pass >= tlschange.Require
+	addsLogins := r.Secure != nil && r.Secure.runs(StageLogins)
+	return f.hasLogins || addsLogins && pass >= tlschange.Require
 }
 
 // areRacksSafe reports whether no client needs two nodes of one rack during the current pass.

@@ -172,3 +172,13 @@ func TestAFailureLetsNoFurtherNodeOfTheRackBegin(t *testing.T) {
 	r.start()
 	r.stuckAt("n2 failed", "n1 n2+n3")
 }
+
+func TestANewKeyspaceThatIgnoresRacksNarrowsARun(t *testing.T) {
+	r := byRack(t, stock, "a1 a1 a2 a2 a3 a3")
+	r.start()
+	r.until("n2 restarts")
+
+	r.placement.Scattered = []string{"shop"}
+	r.until(migration.Done)
+	r.restarted("n1 n2 n3 n4 n5 n6")
+}

@@ -106,11 +106,22 @@ func (s step) membersWithoutAgent() []Reason {
 }
 
 // unsettledRing has the gates that migrations share with rollouts: a member is down, joins or renews, or the cluster is frozen.
-func (s step) unsettledRing() []Reason {
-	return slices.DeleteFunc(slices.Clone(s.rolloutGates), func(x Reason) bool {
-		return s.excused[x.Node] && slices.Contains([]string{memberDown, agentAway, "other-moves", "other-unproved"}, x.Code)
-	})
+func (s step) unsettledRing() (out []Reason) {
+	for _, x := range s.rolloutGates {
+		isExcused := s.excused[x.Node] && slices.Contains([]string{memberDown, agentAway, "other-moves", "other-unproved"}, x.Code)
+		if isJustBack := x.Code == memberDown && s.isMissing(x.Node) && s.mayBeCutOff(s.facts, x.Node); isJustBack && s.awaitsFirstAnswers() {
+			x = checkingReason
+		}
+
+		if !isExcused && !slices.Contains(out, x) {
+			out = append(out, x)
+		}
+	}
+	return out
 }
+
+// awaitsFirstAnswers reports whether some reports are still from before the last restart ended.
+func (s step) awaitsFirstAnswers() bool { return s.Asked <= s.Progress && !s.allAnswered(s.Look) }
 
 func (s step) closedWindow() []Reason { return s.window }
 

@@ -109,9 +109,17 @@ func (s step) unwatchedClients() []Reason {
 // neededBlindNodes leaves out the nodes whose clients show on the others: those that are down, and those of a rack that is restarting.
 func (s step) neededBlindNodes() []Reason {
 	inRackTurn := s.at == beforeEdit && s.continuesRack(s.facts, s.subjects)
-	return slices.DeleteFunc(blindNodes(s.facts, s.watch.withTLS), func(x Reason) bool {
-		return inRackTurn && s.excused[x.Node] && s.shareRack(x.Node, s.Last) || s.hasStandIn(x.Node)
+	blind := slices.DeleteFunc(blindNodes(s.facts, s.watch.withTLS), func(x Reason) bool {
+		isInRestartingRack := inRackTurn && s.excused[x.Node] && s.shareRack(x.Node, s.Last)
+		return isInRestartingRack || s.hasStandIn(x.Node)
 	})
+
+	// A node that has just restarted could not list its clients while it was down.
+	isOther := func(x Reason) bool { return !s.mayBeCutOff(s.facts, x.Node) }
+	if len(blind) > 0 && s.awaitsFirstAnswers() && !slices.ContainsFunc(blind, isOther) {
+		return []Reason{checkingReason}
+	}
+	return blind
 }
 
 // blindNodes returns a reason for each node that cannot list all the clients that a step may cut off.

@@ -166,7 +166,9 @@ func (r *busyRing) finishSecuring() {
 	r.until(func(plainring.Status) bool { return len(r.Restarts()) > before })
 	r.tryWrongPassword(r.Restarts()[before].Node)
 
-	m := r.until(func(m plainring.Status) bool { return m.Waiting("wrong-password") != "" || len(r.Restarts()) > before+1 })
+	m := r.until(func(m plainring.Status) bool {
+		return m.Waiting("wrong-password") != "" || len(r.Restarts()) > before+1
+	})
 	if got := m.Waiting("wrong-password"); !strings.Contains(got, shortJob) {
 		r.t.Fatalf("after the canary: got the wait %q, want one for %s", got, shortJob)
 	}

@@ -158,8 +158,12 @@ func (w *world) whyTooEarly(h *host) string {
 
 	last := w.lastRestarted
 	changesRack := last != nil && last.running != nil && (last.rack != h.rack || last.datacenter != h.datacenter)
-	if w.operator.spec.ByRack && changesRack && slices.Contains(w.hinted, last) && last.downSince <= w.lastRestartTurn &&
-		w.now().Sub(last.process.Started) < longestWait-slack {
+	if !changesRack || !w.operator.spec.ByRack || w.status.Goal != w.operator.spec.Goal {
+		return ""
+	}
+
+	hasHints := slices.Contains(w.hinted, last) && last.downSince <= w.lastRestartTurn
+	if hasHints && w.now().Sub(last.process.Started) < longestWait-slack {
 		return fmt.Sprint("the hints of ", last.name)
 	}
 	return ""

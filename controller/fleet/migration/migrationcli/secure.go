@@ -236,11 +236,12 @@ func (x *securing) resume() error {
 	if x.body.Quiet != "" && quiet.Seconds() != x.m.QuietSeconds || slices.ContainsFunc(x.body.Skip, pending) || slices.ContainsFunc(x.body.Add, skipped) ||
 		len(x.body.Windows) > 0 && !slices.Equal(x.body.Windows, x.m.Secure.Windows) {
 		return fault.New(fault.Refused, "migration-blocked", "%s has another --skip, --add, --quiet-period or --window", id).
-			Do("leave the flag out, or run `%s --reason 'new plan'` first; the finished stages stay", commandFor(x.m, "abort"))
+			Do("%s", x.replanRemedy())
 	}
-	if x.body.ByRack && !x.m.Secure.ByRack || x.body.WholeRacks && !x.m.Secure.WholeRacks {
-		return fault.New(fault.Refused, "migration-blocked", "%s restarts fewer nodes at once", id).
-			Do("leave the flag out, or run `%s --reason 'new plan'` first; the finished stages stay", commandFor(x.m, "abort"))
+	lacksRacks, lacksWholeRacks := x.body.ByRack && !x.m.Secure.ByRack, x.body.WholeRacks && !x.m.Secure.WholeRacks
+	if lacksRacks || lacksWholeRacks {
+		return fault.New(fault.Refused, "migration-blocked", "%s was started without this --by-rack or --whole-racks", id).
+			Do("%s", x.replanRemedy())
 	}
 	if x.out.dir != "" {
 		p, _, err := x.readPlan()
@@ -255,6 +256,15 @@ func (x *securing) resume() error {
 		return show(x.Session, x.m, x.raw, "")
 	}
 	return x.generate(x.Session, x.m.Secure.Stages, x.m.Secure.Roles, x.m.Secure.RolesWritten)
+}
+
+// replanRemedy warns of an abort within a pass, because the files that it has edited would block the next plan.
+func (x *securing) replanRemedy() string {
+	abort := "`" + commandFor(x.m, "abort") + " --reason 'new plan'`"
+	if slices.ContainsFunc(x.m.Passes, func(p api.MigrationPass) bool { return p.State == "running" }) {
+		return "leave the flag out, or run " + abort + " once the run waits between two passes. Now that would cost a further rolling restart"
+	}
+	return "leave the flag out, or run " + abort + " first; the finished stages stay"
 }
 
 // readPlan gives agents that have just started the time for their first reports.

@@ -53,10 +53,13 @@ func follow(s *cli.Session, m *api.Migration, raw *json.RawMessage, again string
 		}})
 }
 
-// steadyWaits keeps showing a client while the agents only check whether it is still there.
+// steadyWaits keeps showing a lasting wait while the agents only check whether its cause is still there.
 func steadyWaits(before, now []api.Reason) []api.Reason {
 	isChecking := len(now) == 1 && now[0].Code == "checking"
-	if isChecking && slices.ContainsFunc(before, func(r api.Reason) bool { return r.Except != "" }) {
+	lasts := func(r api.Reason) bool {
+		return r.Except != "" || slices.Contains([]string{"member-down", "hints", "busy"}, r.Code)
+	}
+	if isChecking && slices.ContainsFunc(before, lasts) {
 		return before
 	}
 	return now
@@ -98,7 +101,10 @@ func picture(m api.Migration) ringview.View {
 		v.Steps = append(v.Steps, ringview.Step{Name: fmt.Sprintf("%d %s", position, p.Title), At: places[p.State]})
 	}
 	for _, n := range m.Nodes {
-		if n.Phase == "done" {
+		switch hasStep := n.Phase == "restarting" || n.Phase == "failed"; {
+		case n.Detail != "" && !hasStep: // only a node that is down has one then
+			n.Phase, n.Detail = "down", ""
+		case n.Phase == "done":
 			n.Phase = "proved" // the word that the progress bar counts
 		}
 		v.Nodes = append(v.Nodes, ringview.Node{Name: resource.Last(n.Node), Datacenter: n.Datacenter, Rack: n.Rack, Phase: n.Phase, Detail: n.Detail})
