@@ -79,7 +79,8 @@ func TestSecuringSavesThePasswordsFirstAndResumes(t *testing.T) {
 	u.prints(0, secure+" --dry-run", "restarts: 2", "outage", "24h", "10.4.0.17", "client certificate, and log in with a role")
 	u.prints(0, secure+" --dry-run", "also carries 192.0.2.7")
 	u.prints(2, secure+" --skip tls")
-	u.prints(2, "migration plan -c prod --goal secure --by-rack", "neither")
+	u.prints(2, "migration plan -c prod --goal secure --verify-endpoints", "does not take")
+	u.prints(3, "migration plan -c prod --goal secure --by-rack", "a rack cannot restart at once")
 	u.prints(2, secure+" --app cassandra")
 	u.prints(3, secure) // not confirmed
 	u.prints(0, secure+" --yes --skip certificates,audit", "Left out: certificates, replication")
