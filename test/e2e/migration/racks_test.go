@@ -87,9 +87,13 @@ func (r *busyRing) planOf(command string) (hash string) {
 	r.t.Helper()
 	r.must(controllers.Eventually(r.ctx, 5*time.Minute, func() error {
 		out, err := r.Command(r.ctx, strings.Fields(command)...).CombinedOutput()
+		if err != nil {
+			return fmt.Errorf("csm %s: %w: %.3000s", command, err, out)
+		}
+
 		found := planHash.FindSubmatch(out)
-		if err != nil || found == nil {
-			return fmt.Errorf("csm %s: got %v and %.3000s, want a plan", command, err, out)
+		if found == nil {
+			return fmt.Errorf("csm %s: got %.3000s, want a plan", command, out)
 		}
 
 		hash = string(found[1])
@@ -120,9 +124,13 @@ func (r *busyRing) beginWithANodeDown() {
 	flags := []string{"--by-rack", "--app", "shop", "--quiet-period", "45s"}
 	r.must(controllers.Eventually(r.ctx, 2*time.Minute, func() error {
 		plan, err := r.CSM(r.ctx, append([]string{"cluster", "secure", "shop", "--dry-run"}, flags...)...)
-		if err != nil || !strings.Contains(plan, "until you start n4") {
-			return fmt.Errorf("got %v and the plan %s, want one that names n4", err, plan)
+		if err != nil {
+			return fmt.Errorf("read the plan: %w", err)
 		}
+		if !strings.Contains(plan, "until you start n4") {
+			return fmt.Errorf("got the plan %s, want one that names n4", plan)
+		}
+
 		r.t.Log(plan)
 		return nil
 	}))

@@ -51,7 +51,7 @@ var restartMutants = []mutant{
 	neverFalse(restartStep, `v.Check == nil || r.hasNewCheck(v)`),
 	{restartStep, `until != nil && v.Now.Before(until.AsTime())`, `until == nil || v.Now.Before(until.AsTime())`},
 	neverFalse(restartStep, `v.Now.Before(until.AsTime())`),
-	neverFalse(restartStep, `r.Site.Hook != ""`),
+	{restartStep, `isPermitted && r.Site.Hook != ""`, `isPermitted`},
 	neverFalse(restartStep, `v.Held == nil`),
 	{restartStep, `v.Held == nil && v.Up`, `v.Held == nil`},
 	neverTrue(restartStep, `!r.Site.ManageYAML`),

@@ -59,7 +59,7 @@ func (a *answers) addFolder(folder string) error {
 		switch {
 		case err != nil:
 			a.skip(full + ": the folder cannot be read")
-			return nil
+			return fs.SkipDir
 		case e.IsDir():
 			return nil
 		}
