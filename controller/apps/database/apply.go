@@ -89,8 +89,12 @@ func setRole(a *state.Apply, cluster string, c *clusterv1.DatabaseRoleChange, ol
 	a.Touch(state.Signalled, workSignal)
 	if found && old.Live() {
 		a.Record(event.Changed(auditValues(a, old.desired), auditValues(a, desired)))
-		return updateRole(a, name, `state = 'pending', status = '{}', generation = ?, spec = ?, holder = ?, expire_ms = ?`,
-			a.Index, string(c.Spec), c.Holder, c.ExpireMs)
+		var kept Progress
+		if a.InForce(schemaPasswordTimes) {
+			kept.PasswordTime = old.PasswordTime
+		}
+		return updateRole(a, name, `state = 'pending', status = ?, generation = ?, spec = ?, holder = ?, expire_ms = ?`,
+			string(encode(kept)), a.Index, string(c.Spec), c.Holder, c.ExpireMs)
 	}
 	a.Record(event.Changed(nil, auditValues(a, desired)))
 	a.Touch(state.Created, name)

@@ -191,7 +191,8 @@ func TestDriftIsAnnouncedOnceAndNotUndone(t *testing.T) {
 	ring.Permissions["shop"] = map[string][]string{"data/shop": {"MODIFY"}}
 	survey()
 	survey()
-	if added := f.Events(t)[before:]; len(added) != 1 || added[0].Type != "database-role.drift" || f.conditions() != "role-drift warning" {
+	const want = "role-drift warning, access-revived error"
+	if added := f.Events(t)[before:]; len(added) != 1 || added[0].Type != "database-role.drift" || f.conditions() != want {
 		t.Errorf("events %+v, conditions %q", added, f.conditions())
 	}
 	delete(ring.Permissions, "shop")

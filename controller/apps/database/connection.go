@@ -48,6 +48,8 @@ type Status struct {
 	DefaultPassword bool `json:"defaultPassword,omitempty"`
 	// Problem says why the survey failed. bundle.ReadUses reads it by its JSON name.
 	Problem string `json:"problem,omitempty"`
+	// LoginRefused is set if the survey failed because the ring does not know CSM's own password.
+	LoginRefused bool `json:"loginRefused,omitempty"`
 }
 
 // NotConnected is the reason of the fault for a cluster without a connection.

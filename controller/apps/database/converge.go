@@ -73,7 +73,7 @@ func (s *Service) advance(ctx context.Context, cluster string, all []Role, resul
 		case r.desired.HandBack:
 			out.add(r, handedBack, Progress{})
 		default:
-			out.add(r, Active, Progress{})
+			out.add(r, Active, Progress{PasswordTime: r.passwordTimeIn(result.actual)})
 		}
 	}
 	return cmp.Or(s.report(ctx, cluster, systemActor, out), unfinished)

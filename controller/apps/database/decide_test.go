@@ -70,7 +70,7 @@ func TestAnEndedBundleThatComesBackIsEndedAgain(t *testing.T) {
 		Permissions: map[string]map[string][]string{"csm": {"roles/restored": {"ALTER", "DROP"}}}}
 	var recorded []Role
 	for _, name := range []string{"restored", "replaced", "gone"} {
-		recorded = append(recorded, Role{Spec: roles.Spec{Name: name}, Source: FromBundle, State: Ended, phase: Ended})
+		recorded = append(recorded, Role{Spec: roles.Spec{Name: name}, Source: FromBundle, State: Ended, phase: Ended, progress: "{}"})
 	}
 	if got := findDrift(ring, recorded); len(got) != 1 || got[0].Role != "restored" || got[0].State != Ending {
 		t.Errorf("%v", got)

@@ -19,6 +19,9 @@ type RoleCounts struct {
 
 	// The first problem of a pending role, an ending one and an active one.
 	pendingProblem, endingProblem, activeProblem string
+	// revived counts the roles with Progress.Revived, and firstRevived describes one.
+	revived      int
+	firstRevived string
 }
 
 // Counts returns the counts of all clusters that have roles.
@@ -27,14 +30,16 @@ func (s *Service) Counts(ctx context.Context) (map[string]RoleCounts, error) {
 		all := map[string]RoleCounts{}
 		_, err := state.Collect(ctx, q, func(row state.Scanner) (cluster string, err error) {
 			var c RoleCounts
-			err = row.Scan(&cluster, &c.Pending, &c.Active, &c.Ending, &c.Drifted, &c.pendingProblem, &c.endingProblem, &c.activeProblem)
+			err = row.Scan(&cluster, &c.Pending, &c.Active, &c.Ending, &c.Drifted, &c.pendingProblem, &c.endingProblem, &c.activeProblem,
+				&c.revived, &c.firstRevived)
 			all[cluster] = c
 			return cluster, err
 		}, `SELECT cluster, sum(state = 'pending'), sum(state = 'active'), sum(state IN ('ending', 'dropped')), count(status -> 'drift'),
 			coalesce(min(iif(state = 'pending', role || ': ' || (status ->> 'problem'), NULL)), ''),
 			coalesce(min(iif(state IN ('ending', 'dropped'), role || ': ' || (status ->> 'problem'), NULL)), ''),
-			coalesce(min(iif(state = 'active', role || ': ' || (status ->> 'problem'), NULL)), '')
-			FROM database_roles WHERE state IN ('pending', 'active', 'ending', 'dropped') GROUP BY cluster`)
+			coalesce(min(iif(state = 'active', role || ': ' || (status ->> 'problem'), NULL)), ''),
+			count(status -> 'revived'), coalesce(min(role || ': ' || (status ->> 'revived')), '')
+			FROM database_roles WHERE state <> 'ended' OR instr(status, '"revived"') GROUP BY cluster`)
 		return all, err
 	})
 }
@@ -47,7 +52,8 @@ func (s *Service) Conditions(ctx context.Context) (out []health.Condition, err e
 	}
 	counts, err := s.Counts(ctx)
 	for _, c := range connections {
-		out = append(append(out, c.Conditions(counts[c.Cluster])...), c.defaultPasswordConditions()...)
+		own := counts[c.Cluster]
+		out = append(out, slices.Concat(c.Conditions(own), c.defaultPasswordConditions(), c.revivedConditions(own))...)
 	}
 	return out, err
 }

@@ -98,7 +98,8 @@ func Module() state.Module {
 			{Number: schemaFormerRoles, SQL: formerRolesTable, Opens: "reconnecting a cluster under its previous role (csm db connect), " +
 				"and rotations that do not wait for the controllers' own certificates"}},
 		Alterations: []state.Alteration{{Number: schemaUpdateRole, Opens: "changing a Cassandra role that belongs to no file"},
-			{Number: schemaExistingRings, Opens: "adopting and handing back Cassandra roles, their limits, and grants on functions and MBeans"}},
+			{Number: schemaExistingRings, Opens: "adopting and handing back Cassandra roles, their limits, and grants on functions and MBeans"},
+			{Number: schemaPasswordTimes, Opens: "noticing an old password of a Cassandra role also after the role has changed"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Schema, applyConnect)
 			state.HandleSince(r, Schema, applyDisconnect)

@@ -65,6 +65,9 @@ type Progress struct {
 	Problem string     `json:"problem,omitempty" doc:"why the role is still pending or ending, or a difference that apply cannot undo"`
 	Drift   []string   `json:"drift,omitempty" doc:"what was changed outside CSM, as the statements that would restore it"`
 	Proofs  []EndProof `json:"proofs,omitempty"`
+
+	Revived      string    `json:"revived,omitempty" doc:"why the role may give access that CSM has ended, as after a restore of Cassandra"`
+	PasswordTime time.Time `json:"passwordTime,omitzero" doc:"the newest write to the role's password or login that CSM has seen"`
 }
 
 // EndProof is the end of a role on one node.

@@ -103,7 +103,10 @@ func (l *reports) add(r Role, phase string, p Progress) {
 	if len(p.Drift) > maxDrift {
 		p.Drift = append(slices.Clone(p.Drift[:maxDrift]), "and more; see `csm db plan`")
 	}
-	p.Problem = clip.Ellipsis(p.Problem, maxProblem)
+	p.Problem, p.Revived = clip.Ellipsis(p.Problem, maxProblem), clip.Ellipsis(p.Revived, maxProblem)
+	if p.PasswordTime.Before(r.PasswordTime) {
+		p.PasswordTime = r.PasswordTime
+	}
 	if status := encode(p); phase != r.phase || string(status) != r.progress {
 		*l = append(*l, &clusterv1.DatabaseRoleReport{Role: r.Name, Generation: r.generation, State: phase, Status: status})
 	}

@@ -2,6 +2,7 @@ package database
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -25,11 +26,11 @@ func (s *Service) Survey(ctx context.Context, cluster string) error {
 		return err
 	}
 	status, used := c.Status, map[string]bool{}
-	status.Problem = ""
+	status.Problem, status.LoginRefused = "", false
 	if err := s.inspect(ctx, cluster, &status, used); ctx.Err() != nil {
 		return ctx.Err()
 	} else if err != nil {
-		status.Problem = clip.Ellipsis(describe(err), maxProblem)
+		status.Problem, status.LoginRefused = clip.Ellipsis(describe(err), maxProblem), ringdb.WrongPassword(err)
 	}
 	uses, err := s.LastUses(ctx, cluster)
 	if err != nil {
@@ -110,16 +111,21 @@ func (s *Service) inspect(ctx context.Context, cluster string, status *Status, u
 	return s.report(ctx, cluster, systemActor, out)
 }
 
-// findDrift compares the active roles with the ring. It also ends a role again that has come back, as it does when
-// system_auth is restored from a backup.
+// findDrift compares the active and the ended roles with the ring.
 func findDrift(actual *roles.Ring, recorded []Role) (out reports) {
 	active := slices.DeleteFunc(slices.Clone(recorded), func(r Role) bool { return r.State != Active })
-	drift, blocked := differences(diff(actual, active))
+	plan := diff(actual, active)
+	drift, blocked := differences(plan)
+	excess := excessAccess(plan)
+
 	for _, r := range recorded {
-		if r.State == Active {
-			out.add(r, Active, Progress{Drift: drift[r.Name], Problem: strings.Join(blocked[r.Name], "; ")})
-		} else if _, exists := actual.Roles[r.Name]; exists && r.State == Ended && r.Source == FromBundle && actual.Owns(r.Name) {
-			out.add(r, Ending, Progress{})
+		switch r.State {
+		case Active:
+			out.add(r, Active, Progress{Drift: drift[r.Name], Problem: strings.Join(blocked[r.Name], "; "),
+				Revived: cmp.Or(r.oldPasswordIn(actual), excess[r.Name]), PasswordTime: r.passwordTimeIn(actual)})
+		case Ended:
+			phase, progress := r.judgeEnded(actual)
+			out.add(r, phase, progress)
 		}
 	}
 	return out

@@ -11,7 +11,8 @@ type Row map[string][]byte
 
 // columnTypes has those columns of the system tables that are not text.
 var columnTypes = map[string][]byte{"host_id": UUID, "rpc_address": Inet, "peer": Inet, "native_address": Inet, "native_port": Int,
-	"can_login": Boolean, "is_superuser": Boolean, "tokens": TextSet, "member_of": TextSet, "permissions": TextSet, "replication": TextMap}
+	"can_login": Boolean, "is_superuser": Boolean, "tokens": TextSet, "member_of": TextSet, "permissions": TextSet, "replication": TextMap,
+	"writetime(can_login)": Bigint, "writetime(salted_hash)": Bigint}
 
 // Project answers a SELECT of these columns of a system table.
 func Project(rows []Row, columns string) (a Answer) {

@@ -283,6 +283,7 @@ func stringMap(b []byte) map[string]string {
 var (
 	Varchar = []byte{0, 0x0D}
 	Int     = []byte{0, 0x09}
+	Bigint  = []byte{0, 0x02}
 	Boolean = []byte{0, 0x04}
 	Inet    = []byte{0, 0x10}
 	UUID    = []byte{0, 0x0C}

@@ -19,6 +19,7 @@ import (
 func addProgress(s *cli.Session, pairs *ui.Pairs, p api.DatabaseRole) {
 	pairs.Add("State", "%s", p.State)
 	pairs.Add("Waits for", "%s", p.Problem)
+	pairs.Add("Access is back", "%s", p.Revived)
 	for _, line := range p.Drift {
 		pairs.Add("Drift", "%s", line)
 	}
@@ -55,7 +56,8 @@ func listRoles(a *cli.App) *cobra.Command {
 			if len(r.Drift) > 0 {
 				note = "changed outside CSM"
 			}
-			return []string{r.Role, r.Source, r.State, cli.NamesCell(r.MemberOf), ago(s, r.LastUseTime), r.Holder, r.Owner, note}
+			return []string{r.Role, r.Source, r.State, cli.NamesCell(r.MemberOf), ago(s, r.LastUseTime), r.Holder, r.Owner,
+				cmp.Or(r.Revived, note)}
 		})
 	})
 }

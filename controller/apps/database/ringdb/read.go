@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
@@ -120,9 +121,12 @@ func (c *Conn) scanRoles(ctx context.Context, r *roles.Ring, level gocql.Consist
 	query := func(text string) *gocql.Query { return c.session.Query(text+where, args...).Consistency(level) }
 	var role, resource string
 	var a roles.Actual
-	err := c.each(ctx, query(`SELECT role, can_login, is_superuser, salted_hash, member_of FROM system_auth.roles`), func() {
+	const roleColumns = "role, can_login, is_superuser, salted_hash, member_of, writetime(can_login), writetime(salted_hash)"
+	var loginWritten, passwordWritten int64
+	err := c.each(ctx, query(`SELECT `+roleColumns+` FROM system_auth.roles`), func() {
+		a.Written = time.UnixMicro(max(loginWritten, passwordWritten)).UTC()
 		r.Roles[role], a = a, roles.Actual{}
-	}, &role, &a.Login, &a.Superuser, &a.PasswordHash, &a.MemberOf)
+	}, &role, &a.Login, &a.Superuser, &a.PasswordHash, &a.MemberOf, &loginWritten, &passwordWritten)
 	if err != nil {
 		return err
 	}

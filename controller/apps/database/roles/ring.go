@@ -38,6 +38,8 @@ type Actual struct {
 	Login, Superuser bool
 	PasswordHash     string
 	MemberOf         []string
+	// Written is Cassandra's timestamp of the last write to Login or PasswordHash. A restore brings the earlier one back.
+	Written time.Time
 }
 
 // Owns reports whether a role is CSM's. Cassandra gives the creator of a role all permissions on it, and takes them away

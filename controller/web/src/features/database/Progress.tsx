@@ -4,10 +4,11 @@ import { Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 
-type Progress = Pick<Schemas['AccessRequest'], 'state' | 'problem' | 'drift' | 'proofs'>
+type Progress = Pick<Schemas['AccessRequest'], 'state' | 'problem' | 'drift' | 'proofs' | 'revived'>
 
 /** The state of a role, or of the temporary access that it carries. */
-export function RoleStatus({ of: { state, problem, drift } }: { of: Progress }) {
+export function RoleStatus({ of: { state, problem, drift, revived } }: { of: Progress }) {
+  if (revived) return <Status tone="bad">Ended access may be back</Status>
   if (drift?.length) return <Status tone="warn">Changed outside CSM</Status>
   if (state === 'ending') return <Status tone={problem ? 'bad' : 'busy'} state={state} />
   return <Status state={state} />

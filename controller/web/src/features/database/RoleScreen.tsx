@@ -48,6 +48,7 @@ export default function RoleScreen() {
                   'Last use': role.lastUseTime ? <Time value={role.lastUseTime} /> : role.login && 'Not seen',
                   Expires: role.expireTime && <Time value={role.expireTime} exact />,
                   'Why it ends': role.endReason,
+                  'Access is back': role.revived,
                 }}
               />
             </Section>
