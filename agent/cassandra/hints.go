@@ -51,6 +51,9 @@ func (i *Instance) HintedHosts() ([]uuid.UUID, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("list the hints: %w", err)
 	}
+	if len(names) == maxHintFiles {
+		return nil, fmt.Errorf("list the hints: %s holds %d files or more", i.HintsDir, maxHintFiles)
+	}
 	return hintedHosts(names), nil
 }
 

@@ -46,8 +46,8 @@ func (f facts) isDown(node string) bool {
 
 func isServing(n *move.Standing) bool { return n.Connected && n.Running }
 
-// mayBeCutOff reports whether a node that has just restarted runs, but a peer sees it down. Its new settings may be the cause.
-func (r *run) mayBeCutOff(f facts, node string) bool {
+// hasJustRestarted reports whether a node runs after the latest restarts. If a peer sees it down, its new settings may be the cause.
+func (r *run) hasJustRestarted(f facts, node string) bool {
 	m := r.member(node)
 	if m == nil || r.Last == "" {
 		return false
@@ -78,7 +78,7 @@ func (r *run) sparesQuorum(f facts, restarting, missing string) bool {
 // isHeldByMissing reports whether a node cannot restart until another is back.
 func (r *run) isHeldByMissing(f facts, node string) bool {
 	for missing := range f.missing {
-		if !r.mayBeCutOff(f, missing) && !r.sparesQuorum(f, node, missing) {
+		if !r.hasJustRestarted(f, missing) && !r.sparesQuorum(f, node, missing) {
 			return true
 		}
 	}
@@ -89,7 +89,7 @@ func (r *run) isHeldByMissing(f facts, node string) bool {
 func (r *run) excusedFor(f facts, next []*member) map[string]bool {
 	excused := map[string]bool{}
 	for node := range f.missing {
-		if !r.mayBeCutOff(f, node) && r.sparesQuorum(f, next[0].node, node) {
+		if !r.hasJustRestarted(f, node) && r.sparesQuorum(f, next[0].node, node) {
 			excused[node] = true
 		}
 	}

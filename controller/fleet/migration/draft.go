@@ -52,7 +52,8 @@ func (m Migrations) readDraft(ctx context.Context, s Spec) (*draft, error) {
 	if s.Goal == Secure && !m.Store.InForce(schemaSecure) {
 		return nil, state.NotUpgraded("the controllers cannot secure a ring yet")
 	}
-	if isNewPace := s.WholeRacks || s.ByRack && s.Goal == Secure; isNewPace && !m.Store.InForce(schemaRacks) {
+	securesByRack := s.ByRack && s.Goal == Secure
+	if isNewPace := s.WholeRacks || securesByRack; isNewPace && !m.Store.InForce(schemaRacks) {
 		return nil, state.NotUpgraded("the controllers cannot restart racks in that way yet")
 	}
 	if err := m.checkAdded(s); err != nil {

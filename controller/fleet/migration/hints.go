@@ -22,11 +22,15 @@ func (s step) pendingHints() []Reason {
 
 	isBack := func(node string) bool { return s.shareRack(node, s.Last) && !s.isMissing(node) }
 	keeper, node := s.health.HintFor(isBack, s.Look)
+	receiver := resource.Last(node)
+	if keeper == "" {
+		keeper, receiver = s.health.HintsCut(s.Look), "many nodes"
+	}
 	if keeper == "" {
 		return nil
 	}
 
 	return []Reason{{Code: "hints", Node: node, Until: until.UTC(),
-		Message: fmt.Sprintf("%s has yet to deliver its hints to %s", resource.Last(keeper), resource.Last(node)),
+		Message: fmt.Sprintf("%s has yet to deliver its hints to %s", resource.Last(keeper), receiver),
 		Remedy:  "the next rack restarts after this wait regardless. To give the hints more time, run `csm migration pause --reason ...`"}}
 }

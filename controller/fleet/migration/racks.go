@@ -116,7 +116,9 @@ func (r *run) continuesRack(f facts, next []*member) bool {
 
 // changesRack reports whether these members begin the turn of another rack.
 func (r *run) changesRack(f facts, next []*member) bool {
-	return f.restartsRacks && r.Spec.ByRack && f.node(r.Last) != nil && !f.shareRack(next[0].node, r.Last)
+	goesByRack := f.restartsRacks && r.Spec.ByRack
+	hasPrevious := f.node(r.Last) != nil
+	return goesByRack && hasPrevious && !f.shareRack(next[0].node, r.Last)
 }
 
 // widen returns the places that a pass has after some restarts. They double with each round, and quadruple towards a whole rack.
@@ -184,7 +186,8 @@ func (r *run) takePlaces(f facts, candidates []*member, isHeld func(*member) boo
 		}
 
 		isAlone := len(restarting)+len(next) == 0
-		if (seeds == 0 || left > 0 || isAlone) && !isHeld(m) {
+		sparesASeed := seeds == 0 || left > 0 || isAlone
+		if sparesASeed && !isHeld(m) {
 			next, seedsUp = append(next, m), left
 		}
 	}

@@ -2,6 +2,7 @@ package migration_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -154,6 +155,13 @@ func TestTheNextRackWaitsForHintsForALimitedTime(t *testing.T) {
 	r.stuckAt("hints to n3", "")
 	r.w.Log.Clock.Advance(2 * time.Minute)
 	r.until(migration.Done)
+}
+
+func TestAListOfHintsThatIsCutHoldsTheNextRack(t *testing.T) {
+	r := byRack(t, stock, "a1 a1 a2 a2 a3")
+	r.nodes[4].hintsFor = slices.Repeat([]int{3}, 16)
+	r.start()
+	r.stuckAt("n5 has yet to deliver its hints to many nodes", "n1 n2")
 }
 
 func TestARackWaitsOnceForItsRepairsAndRestartsTheOtherNodesFirst(t *testing.T) {

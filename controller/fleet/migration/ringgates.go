@@ -108,8 +108,10 @@ func (s step) membersWithoutAgent() []Reason {
 // unsettledRing has the gates that migrations share with rollouts: a member is down, joins or renews, or the cluster is frozen.
 func (s step) unsettledRing() (out []Reason) {
 	for _, x := range s.rolloutGates {
-		isExcused := s.excused[x.Node] && slices.Contains([]string{memberDown, agentAway, "other-moves", "other-unproved"}, x.Code)
-		if isJustBack := x.Code == memberDown && s.isMissing(x.Node) && s.mayBeCutOff(s.facts, x.Node); isJustBack && s.awaitsFirstAnswers() {
+		isExcused := s.excused[x.Node] && slices.Contains(causedByADownNode, x.Code)
+		isSeenDown := x.Code == memberDown && s.isMissing(x.Node)
+		isJustBack := isSeenDown && s.hasJustRestarted(s.facts, x.Node)
+		if isJustBack && s.awaitsFirstAnswers() {
 			x = checkingReason
 		}
 
@@ -119,6 +121,9 @@ func (s step) unsettledRing() (out []Reason) {
 	}
 	return out
 }
+
+// causedByADownNode holds the codes of the gates that close because their node is down.
+var causedByADownNode = []string{memberDown, agentAway, "other-moves", "other-unproved"}
 
 // awaitsFirstAnswers reports whether some reports are still from before the last restart ended.
 func (s step) awaitsFirstAnswers() bool { return s.Asked <= s.Progress && !s.allAnswered(s.Look) }

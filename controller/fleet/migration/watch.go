@@ -115,7 +115,7 @@ func (s step) neededBlindNodes() []Reason {
 	})
 
 	// A node that has just restarted could not list its clients while it was down.
-	isOther := func(x Reason) bool { return !s.mayBeCutOff(s.facts, x.Node) }
+	isOther := func(x Reason) bool { return !s.hasJustRestarted(s.facts, x.Node) }
 	if len(blind) > 0 && s.awaitsFirstAnswers() && !slices.ContainsFunc(blind, isOther) {
 		return []Reason{checkingReason}
 	}

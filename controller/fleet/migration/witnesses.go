@@ -132,7 +132,7 @@ func (s step) unwatched(reasons []Reason) []Reason {
 
 // isOldOutage reports whether a reason is about a node that runs again after an outage. The whole ring may still list it as down.
 func (s step) isOldOutage(x Reason) bool {
-	return x.Code == memberDown && s.isMissing(x.Node) && isServing(s.node(x.Node)) && !s.mayBeCutOff(s.facts, x.Node)
+	return x.Code == memberDown && s.isMissing(x.Node) && isServing(s.node(x.Node)) && !s.hasJustRestarted(s.facts, x.Node)
 }
 
 // askWitnesses asks the next and the last members to restart, their witnesses, the nodes that object, and those that do not watch.

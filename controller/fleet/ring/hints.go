@@ -20,6 +20,19 @@ func (h RingHealth) HintFor(isWanted func(node string) bool, since uint64) (keep
 	return "", ""
 }
 
+// maxHintedHosts is the protocol's limit.
+const maxHintedHosts = 16
+
+// HintsCut names a member that keeps hints for more nodes than its answer since a request can list, or returns "".
+func (h RingHealth) HintsCut(since uint64) (keeper string) {
+	for _, m := range h.Members {
+		if len(m.hints.GetHostIds()) >= maxHintedHosts && m.Look >= since {
+			return m.Node
+		}
+	}
+	return ""
+}
+
 // HintsUnseen names a member that has reported without being able to list its hints, and says why.
 func (h RingHealth) HintsUnseen() (node, why string) {
 	for _, m := range h.Members {

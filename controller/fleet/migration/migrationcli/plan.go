@@ -33,6 +33,7 @@ func addFlags(c *cobra.Command, r *api.MigrationBody) {
 func addRackFlags(c *cobra.Command, byRack, wholeRacks *bool) {
 	c.Flags().BoolVar(byRack, "by-rack", false, "restart up to 16 nodes of a rack at once")
 	c.Flags().BoolVar(wholeRacks, "whole-racks", false, "like --by-rack, but up to all nodes of a rack")
+	c.MarkFlagsMutuallyExclusive("by-rack", "whole-racks")
 }
 
 // startLine returns the command that starts the plan.
