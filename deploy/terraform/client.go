@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
@@ -30,6 +31,9 @@ type settings struct {
 	KeyFile  *string  `tfsdk:"key_file"`
 }
 
+// keyTimeout limits a request that creates keys, which may take minutes in an HSM.
+const keyTimeout = 30 * time.Minute
+
 // connect returns the API as the resources use it: each read sees all earlier writes, and each write names Terraform in
 // the audit log.
 func connect(s settings) (api.Methods, error) {
@@ -37,13 +41,24 @@ func connect(s settings) (api.Methods, error) {
 	if err := errors.Join(s.setTrust(&config), s.setLogin(&config)); err != nil {
 		return nil, err
 	}
-	client, err := csm.New(config)
+	quick, err := csm.New(config)
 	if err != nil {
 		return nil, err
 	}
+	config.Timeout = keyTimeout
+	patient, err := csm.New(config)
+	if err != nil {
+		return nil, err
+	}
+
 	return func(ctx context.Context, method, path string, body, result any, opts ...option.Option) error {
 		if method == http.MethodGet {
-			return client.Call(ctx, method, path, body, result, append(opts, option.Linearizable())...)
+			return quick.Call(ctx, method, path, body, result, append(opts, option.Linearizable())...)
+		}
+
+		client := quick
+		if strings.HasSuffix(path, "/authorities") || strings.HasSuffix(path, "/issuers") {
+			client = patient
 		}
 		opts = append(opts, option.Reason("Terraform"))
 		err := client.Call(ctx, method, path, body, result, opts...)

@@ -51,7 +51,8 @@ func (csmProvider) Configure(ctx context.Context, req provider.ConfigureRequest,
 func (csmProvider) Resources(context.Context) []func() resource.Resource {
 	return []func() resource.Resource{tenantKind.resource, authorityKind.resource, templateKind.resource, policyKind.resource,
 		clusterKind.resource, joinTokenKind.resource, roleBindingKind.resource, applicationKind.resource, certificateKind.resource,
-		databaseRoleKind.resource, acmeDirectoryKind.resource, trustRuleKind.resource, podRuleKind.resource, channelKind.resource}
+		databaseRoleKind.resource, acmeDirectoryKind.resource, trustRuleKind.resource, podRuleKind.resource, channelKind.resource,
+		signerKind.resource, cqlCAKind.resource}
 }
 
 func (csmProvider) EphemeralResources(context.Context) []func() ephemeral.EphemeralResource {

@@ -37,3 +37,27 @@ data "csm_trust_bundle" "shop" { cluster = "shop" }`)
 
 	w.run(0, "destroy -auto-approve", "1 destroyed")
 }
+
+func TestTerraformSetsASigner(t *testing.T) {
+	needFullTier(t)
+	const corp, cqlCA = "tenants/default/authorities/corp", "tenants/default/clusters/prod/cqlAuthority"
+	w := newWorkspace(t, "tofu", startController(t))
+	w.write("root.pem", string(certificate.EncodePEM(signertest.NewRoot(t, "Company", time.Now()).Certificate)))
+	w.write("cluster.tf", "resource \"csm_cluster\" \"prod\" {\nname = \"prod\"\nca = \"root\"\n}\n")
+	w.write("main.tf", guide(t, "Your company's CA"))
+
+	w.apply(map[string]string{"csm_cluster.prod": "create", "csm_signer.corp": "create", "csm_cql_ca.prod": "create"})
+	w.expect(corp+"/signer", `"subject":"C=DE,O=Acme"`)
+	w.expect(cqlCA, `"authority":"`+corp+`"`)
+
+	w.edit(`"C=DE,O=Acme"`, "\"/O=Acme/C=FR\"\nallow_names = [\"www.{name}\"]\nreason = \"CHG-1\"")
+	w.apply(map[string]string{"csm_signer.corp": "update"})
+	w.expect(corp+"/signer", `"subject":"C=FR,O=Acme","allowNames":["www.{name}"]`)
+
+	w.post(corp+":setSigner", object{"signer": "person"})
+	w.post("tenants/default/clusters/prod:setCqlAuthority", object{"reason": "by hand"})
+	w.apply(map[string]string{"csm_signer.corp": "update", "csm_cql_ca.prod": "create"})
+
+	w.run(0, "destroy -auto-approve -target csm_cql_ca.prod", "1 destroyed")
+	w.expect(cqlCA, `prod","nodes":0`)
+}

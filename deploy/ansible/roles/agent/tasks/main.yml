@@ -12,6 +12,15 @@
   when: csm_cluster_read.rc | default(0) == 4
   changed_when: true
 
+- name: Name the CA of the CQL ports
+  ansible.builtin.import_role:
+    name: csm.deploy.base
+    tasks_from: signer
+  run_once: true # noqa: run-once[task]
+  when:
+    - csm_cql_ca | length > 0
+    - csm_cluster_read.rc | default(4) == 0 or not ansible_check_mode
+
 - name: Install the package
   ansible.builtin.import_role:
     name: csm.deploy.base

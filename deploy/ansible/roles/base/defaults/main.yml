@@ -25,6 +25,9 @@ csm_controller_writable: []
 # Nodes
 csm_tenant: default
 csm_ca: root
+# Your own CA for the CQL ports. Keys: name, root (a file on the control node), signer and reason; optionally subject,
+# algorithm, dns_only, allow_weak and allow_names, as for `csm ca set-signer`. Empty: keep what the cluster has.
+csm_cql_ca: {}
 # With a domain, each node gets the DNS name csm_name.csm_domain, which must resolve to it.
 csm_domain: ""
 csm_cassandra_config: "/etc/cassandra/{{ 'conf/' if ansible_facts.os_family | default('') == 'RedHat' else '' }}cassandra.yaml"
