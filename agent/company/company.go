@@ -211,10 +211,12 @@ func (f File) Client(anchors []*x509.Certificate, now time.Time) *tls.Certificat
 }
 
 // Signed reports whether a chain, leaf first, leads to one of the roots. It ignores whether the leaf has expired.
-func (f File) Signed(chain []*x509.Certificate) bool {
-	roots := f.Roots()
-	if len(roots) == 0 || len(chain) == 0 {
-		return false
+func (f File) Signed(chain []*x509.Certificate) bool { return f.RootOf(chain) != nil }
+
+// RootOf returns the newest root for which Signed holds, or nil.
+func (f File) RootOf(chain []*x509.Certificate) *x509.Certificate {
+	if len(chain) == 0 {
+		return nil
 	}
 
 	// A leaf may be backdated to before its CA, or outlive it.
@@ -225,8 +227,15 @@ func (f File) Signed(chain []*x509.Certificate) bool {
 		}
 	}
 	middle := start.Add(chain[0].NotAfter.Sub(start) / 2)
-	return slices.ContainsFunc([]time.Time{start, middle}, func(at time.Time) bool {
-		chain, roots := servedchain.ApplyConstraints(chain, roots, at)
-		return certificate.VerifyChain(chain[0], chain[1:], roots, at) == nil
-	})
+
+	for _, root := range f.Roots() {
+		isValidAt := func(at time.Time) bool {
+			chain, roots := servedchain.ApplyConstraints(chain, []*x509.Certificate{root}, at)
+			return certificate.VerifyChain(chain[0], chain[1:], roots, at) == nil
+		}
+		if isValidAt(start) || isValidAt(middle) {
+			return root
+		}
+	}
+	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/internal/servedchain"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // ClientCertificate returns what the agent presents to a port of the store's kind. That is the store's certificate, unless
@@ -28,6 +29,23 @@ func (p pair) clientCertificate(s *cassandra.Store, now time.Time) *tls.Certific
 		}
 	}
 	return p.certificate()
+}
+
+// otherCA returns nil unless another CA may sign for the store.
+func (p pair) otherCA(s *cassandra.Store) *agentv1.OtherCA {
+	if s.Company == "" {
+		return nil
+	}
+
+	facts := &agentv1.OtherCA{}
+	if p.key == nil {
+		return facts
+	}
+	if root := s.Company.RootOf(p.key.Chain); root != nil {
+		sum := fingerprint(root)
+		facts.RootSha256 = sum[:]
+	}
+	return facts
 }
 
 func (p pair) servedRoots(s *cassandra.Store) []*x509.Certificate {

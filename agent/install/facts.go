@@ -54,6 +54,7 @@ func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 		l := disk.leaf()
 		f.LeafSha256, f.NotAfter = l[:], timestamppb.New(servedchain.End(disk.key.Chain, disk.servedRoots(s)))
 	}
+	f.OtherCa = disk.otherCA(s)
 	for n, a := range disk.anchors {
 		if n == 256 { // the protocol's limit
 			break

@@ -129,7 +129,7 @@ func orderRequest(key crypto.Signer, g *agentv1.Signing) ([]byte, error) {
 		return nil, err
 	}
 
-	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: g.CommonName}, DNSNames: names.DNS}
+	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: g.CommonName}, RawSubject: g.Subject, DNSNames: names.DNS}
 	if template.IPAddresses, _, err = names.X509(); err != nil {
 		return nil, err
 	}

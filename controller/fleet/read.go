@@ -269,7 +269,7 @@ func (f *Fleet) addOrders(ctx context.Context, q state.Querier, s *Store) error 
 
 	isDue := !s.RenewAt.IsZero() && s.RenewAt.Before(f.clock.Now())
 	if isDue || s.Installed < s.Generation {
-		s.ordered, err = orders.AwaitedBy(ctx, q, s.Name)
+		s.ordered, err = orders.AwaitedBy(ctx, q, s.Name, f.clock.Now())
 	}
 	return err
 }

@@ -951,6 +951,10 @@ components:
           examples:
             - tenants/default/clusters/prod-eu/accessRequests/k3m7q2xw4d
           type: string
+        passwordTime:
+          description: the newest write to the role's password or login that CSM has seen
+          format: date-time
+          type: string
         problem:
           description: why the role is still pending or ending, or a difference that apply cannot undo
           type: string
@@ -965,6 +969,9 @@ components:
         requester:
           examples:
             - user:alice
+          type: string
+        revived:
+          description: why the role may give access that CSM has ended, as after a restore of Cassandra
           type: string
         role:
           examples:
@@ -5789,6 +5796,10 @@ components:
           examples:
             - user:alice
           type: string
+        passwordTime:
+          description: the newest write to the role's password or login that CSM has seen
+          format: date-time
+          type: string
         problem:
           description: why the role is still pending or ending, or a difference that apply cannot undo
           type: string
@@ -5802,6 +5813,9 @@ components:
           format: int64
           minimum: 0
           type: integer
+        revived:
+          description: why the role may give access that CSM has ended, as after a restore of Cassandra
+          type: string
         revokedBy:
           description: the access review that keeps the role from being created again
           type: string
@@ -18843,6 +18857,14 @@ components:
     Signer:
       additionalProperties: false
       properties:
+        allowNames:
+          description: names that the CA may add, such as www.{name}; needs a reason
+          items:
+            type: string
+          maxItems: 16
+          type:
+            - array
+            - "null"
         allowWeak:
           description: accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason
           type: boolean
@@ -18873,6 +18895,12 @@ components:
           maxLength: 512
           minLength: 1
           type: string
+        subject:
+          description: what each request holds beside the common name
+          examples:
+            - C=DE,O=Acme
+          maxLength: 1024
+          type: string
       required:
         - authority
         - rootSubject
@@ -18883,6 +18911,14 @@ components:
     SignerChange:
       additionalProperties: false
       properties:
+        allowNames:
+          description: names that the CA may add, such as www.{name}; needs a reason
+          items:
+            type: string
+          maxItems: 16
+          type:
+            - array
+            - "null"
         allowWeak:
           description: accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason
           type: boolean
@@ -18908,6 +18944,12 @@ components:
             - person
           maxLength: 512
           minLength: 1
+          type: string
+        subject:
+          description: what each request holds beside the common name
+          examples:
+            - C=DE,O=Acme
+          maxLength: 1024
           type: string
       required:
         - signer
@@ -23165,6 +23207,7 @@ paths:
       tags:
         - rotations
       x-csm-permission: systemRotation:start
+      x-csm-slow: true
   /v1/system/authorities/system/rotations/{rotation}:
     get:
       operationId: getSystemRotation
@@ -27723,6 +27766,7 @@ paths:
       tags:
         - hsm
       x-csm-permission: token:test
+      x-csm-slow: true
   /v1/system/upgrade:
     get:
       operationId: getUpgrade
@@ -30797,6 +30841,7 @@ paths:
       tags:
         - authorities
       x-csm-permission: authority:create
+      x-csm-slow: true
   /v1/tenants/{tenant}/authorities/{authority}:
     get:
       operationId: getAuthority
@@ -31092,6 +31137,7 @@ paths:
       tags:
         - authorities
       x-csm-permission: issuer:create
+      x-csm-slow: true
   /v1/tenants/{tenant}/authorities/{authority}/issuers/{issuer}:
     get:
       operationId: getIssuer
@@ -31333,6 +31379,7 @@ paths:
       tags:
         - authorities
       x-csm-permission: issuer:create
+      x-csm-slow: true
   /v1/tenants/{tenant}/authorities/{authority}/issuers/{issuer}:renew:
     post:
       operationId: renewIssuer
@@ -31797,6 +31844,7 @@ paths:
       tags:
         - authorities
       x-csm-permission: issuer:create
+      x-csm-slow: true
   /v1/tenants/{tenant}/authorities/{authority}:export:
     post:
       operationId: exportAuthority
@@ -31937,6 +31985,7 @@ paths:
       tags:
         - authorities
       x-csm-permission: authority:create
+      x-csm-slow: true
   /v1/tenants/{tenant}/authorities/{authority}:install:
     post:
       operationId: installIssuer
@@ -32212,6 +32261,7 @@ paths:
       tags:
         - signers
       x-csm-permission: signer:test
+      x-csm-slow: true
   /v1/tenants/{tenant}/authorities/{authority}:update:
     post:
       operationId: updateAuthority
@@ -45269,6 +45319,7 @@ paths:
       tags:
         - rotations
       x-csm-permission: rotation:start
+      x-csm-slow: true
   /v1/tenants/{tenant}/trustDomains/{trustDomain}/rotations/{rotation}:
     get:
       operationId: getRotation

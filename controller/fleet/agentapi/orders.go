@@ -1,6 +1,7 @@
 package agentapi
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/x509"
@@ -40,8 +41,12 @@ func (s *Server) PlaceOrder(ctx context.Context, r *agentv1.PlaceOrderRequest) (
 	if err != nil {
 		return nil, err
 	}
-	if !asksExactly(csr, names) {
-		return nil, fault.New(fault.Stale, "order-outdated", "the request does not hold exactly the names of this node").
+	subject, err := need.Settings.EncodeSubject(names)
+	if err != nil {
+		return nil, err
+	}
+	if !asksExactly(csr, names, subject) {
+		return nil, fault.New(fault.Stale, "order-outdated", "the request does not hold exactly the names and the subject of this node").
 			Do("wait for the newest target")
 	}
 
@@ -60,8 +65,8 @@ func (s *Server) PlaceOrder(ctx context.Context, r *agentv1.PlaceOrderRequest) (
 var oidSubjectAltName = asn1.ObjectIdentifier{2, 5, 29, 17}
 
 // asksExactly reports whether a request holds these names and nothing else. The other CA may copy all of it, so a node must not
-// be able to add a subject, an extension or a kind of name.
-func asksExactly(csr *x509.CertificateRequest, names certificate.Names) bool {
+// be able to add a subject, an extension or a kind of name. wantSubject is nil if the subject is only the common name.
+func asksExactly(csr *x509.CertificateRequest, names certificate.Names, wantSubject []byte) bool {
 	if len(csr.Extensions) != 1 || !csr.Extensions[0].Id.Equal(oidSubjectAltName) {
 		return false
 	}
@@ -71,9 +76,16 @@ func asksExactly(csr *x509.CertificateRequest, names certificate.Names) bool {
 		return false
 	}
 
+	if !certificate.OfRequest(csr).Contains(names) {
+		return false
+	}
+	if wantSubject != nil {
+		return bytes.Equal(csr.RawSubject, wantSubject)
+	}
+
 	subject := pkix.Name{CommonName: signer.CommonName(names)}
 	hasOtherSubject := slices.ContainsFunc(csr.Subject.Names, func(a pkix.AttributeTypeAndValue) bool { return a.Value != subject.CommonName })
-	return certificate.OfRequest(csr).Contains(names) && !hasOtherSubject && csr.Subject.String() == subject.String()
+	return !hasOtherSubject && csr.Subject.String() == subject.String()
 }
 
 func (s *Server) readNeed(ctx context.Context, node, store string) (orders.Need, error) {

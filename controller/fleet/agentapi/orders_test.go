@@ -6,6 +6,7 @@ import (
 	"encoding/asn1"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -32,8 +33,35 @@ func TestAnOrderHoldsOnlyTheNamesOfItsNode(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if got, want := asksExactly(csr, certificate.Names{DNS: []string{"n1.example"}}), name == "unchanged"; got != want {
+		if got, want := asksExactly(csr, certificate.Names{DNS: []string{"n1.example"}}, nil), name == "unchanged"; got != want {
 			t.Errorf("%s: got %t, want %t", name, got, want)
+		}
+	}
+}
+
+func TestAnOrderHoldsExactlyTheSubjectOfItsSigner(t *testing.T) {
+	names := certificate.Names{DNS: []string{"n1.example"}}
+	encode := func(text string) []byte {
+		der, err := orders.Settings{Subject: text}.EncodeSubject(names)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return der
+	}
+
+	for subject, want := range map[string]bool{"O=Acme": true, "": false, "O=Other": false, "O=Acme,OU=admins": false} {
+		der, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: "n1.example"},
+			RawSubject: encode(subject), DNSNames: names.DNS}, signertest.NewKey(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		csr, err := certificate.ParseTLSRequest(der)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if got := asksExactly(csr, names, encode("O=Acme")); got != want {
+			t.Errorf("%q: got %t, want %t", subject, got, want)
 		}
 	}
 }

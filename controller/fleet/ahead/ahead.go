@@ -5,11 +5,13 @@ package ahead
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -38,12 +40,29 @@ type Store struct {
 	Requested, Renewing bool
 	// Trusted are the anchors in the truststore. Retired are the cluster's anchors that CSM has removed from it. Both are SHA-256.
 	Trusted, Retired [][]byte
+	// OtherRoot is the SHA-256 of the root outside CSM that the leaf is under, or empty.
+	OtherRoot []byte
 	// Due is when the leaf needs a renewal. It is in the past if there is no leaf.
 	Due time.Time
 }
 
 // NeedsRenewal reports whether the state has yet to ask for a leaf that it knows.
 func (s Store) NeedsRenewal() bool { return s.Changed && !s.Foreign && !s.Renewing }
+
+// HasForgottenCA reports whether the store serves a certificate of another CA that its cluster named only after the backup.
+// Its clients may trust no other root.
+func (s Store) HasForgottenCA(ctx context.Context, q state.Querier, since uint64) (bool, error) {
+	if !s.Changed || len(s.OtherRoot) == 0 {
+		return false, nil
+	}
+	return orders.IsForgotten(ctx, q, resource.Parent(s.Node), s.OtherRoot, since)
+}
+
+// ForgottenCARemedy says how to end the wait of such stores.
+func ForgottenCARemedy(cluster string) string {
+	return fmt.Sprintf("name that CA again with `csm cluster set-cql-ca %s --ca CA --reason WHY`, after `csm ca set-signer` if the backup "+
+		"lacks it; --own gives the port CSM's certificate", resource.Last(cluster))
+}
 
 type anchor struct {
 	sum   []byte
@@ -74,6 +93,7 @@ func Stores(ctx context.Context, q state.Querier, cluster, scope string, since u
 		moved := installed < f.Generation && f.Generation < since
 		s.Changed = moved || !s.Foreign && !given && f.Generation > 0 && f.Generation < since && !bytes.Equal(f.LeafSha256, wanted)
 		s.Requested, s.Renewing = installed < generation && generation < since, installed < generation && generation >= since
+		s.OtherRoot = f.OtherCa.GetRootSha256()
 		if len(f.PeerRoots) > 0 {
 			f.Anchors = f.PeerRoots
 		}
@@ -115,8 +135,16 @@ func CheckClaim(ctx context.Context, q state.Querier, r *agentv1.ClaimMoveReques
 	if err != nil || i < 0 {
 		return false, err
 	}
+	hasForgottenCA, err := stores[i].HasForgottenCA(ctx, q, status.Index)
+	if err != nil {
+		return false, err
+	}
+
 	var refusal *fault.Error
 	switch own := stores[i]; {
+	case hasForgottenCA:
+		refusal = fault.New(fault.Refused, "cql-ca-since-backup", "the CQL port has a certificate of a CA that the cluster named after the backup").
+			Do("%s", ForgottenCARemedy(cluster))
 	case slices.ContainsFunc(stores, func(s Store) bool { return len(s.Retired) > 0 }):
 		refusal = fault.New(fault.Refused, "ca-retired-since-backup", "the cluster has retired a CA that the restored state still uses").
 			Do("%s", restored.Remedy)

@@ -42,6 +42,7 @@ type Service struct {
 
 	// pinning keeps two answers from storing the same new intermediate at once.
 	pinning sync.Mutex
+	turns   turns
 }
 
 // Propose proposes a command about a resource of a tenant.
@@ -76,7 +77,7 @@ func (s *Service) terms(ctx context.Context, settings Settings) (t signer.Terms,
 		return t, err
 	}
 
-	t = signer.Terms{Root: ca.ActiveRoot().Certificate, AllowWeak: settings.AllowWeak, Now: s.Clock.Now()}
+	t = signer.Terms{Root: ca.ActiveRoot().Certificate, AllowWeak: settings.AllowWeak, AddedNames: settings.AddedNames, Now: s.Clock.Now()}
 	for _, i := range ca.Issuers {
 		if i.Kind == authority.Intermediate && i.State == authority.Active {
 			t.Known = append(t.Known, i.Certificate)
@@ -244,11 +245,15 @@ func (s *Service) complete(ctx context.Context, settings Settings, o Order, v si
 		r.Serial = []byte{0}
 	}
 
-	for _, dns := range o.Names.DNS {
+	names := certificate.OfCertificate(leaf) // the CA may have added some
+	for _, dns := range names.DNS {
 		r.Names = append(r.Names, &clusterv1.CertificateName{Kind: "dns", Value: dns})
 	}
-	for _, ip := range o.Names.IPs {
+	for _, ip := range names.IPStrings() {
 		r.Names = append(r.Names, &clusterv1.CertificateName{Kind: "ip", Value: ip})
+	}
+	for _, uri := range names.URIs {
+		r.Names = append(r.Names, &clusterv1.CertificateName{Kind: "uri", Value: uri})
 	}
 
 	return s.Propose(ctx, o.Name, actor, "", &clusterv1.CompleteSignerOrder{Name: o.Name, Certificate: r,

@@ -102,7 +102,13 @@ func (s *Service) renewChain(ctx context.Context, settings Settings, o Order, ce
 	if err != nil {
 		return signer.Verdict{}, err
 	}
+	ca, err := s.Authorities.Get(ctx, o.Authority)
+	if err != nil {
+		return signer.Verdict{}, err
+	}
 
+	// Under a revoked CA the node has ordered again, and the alert must last until it has installed that answer.
+	o.isUnderRevokedCA = revokedIn(ca, o.Chain) != nil
 	held := signer.Verdict{Leaf: chain[0], Path: append(slices.Clone(chain), t.Root)}
 	next := signer.Check(slices.Concat(chain, certs), t)
 	isLonger := len(next.Problems) == 0 && next.End().After(held.End())

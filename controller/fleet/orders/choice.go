@@ -20,49 +20,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Settings say how an authority without keys gets its certificates.
-type Settings struct {
-	Authority, Signer  string
-	AllowWeak, DNSOnly bool
-	KeyAlgorithm       string
-	Revision           uint64
-}
-
-// ReadSettings returns the settings of an authority's signer.
-func ReadSettings(ctx context.Context, q state.Querier, name string) (s Settings, _ error) {
-	found, err := state.Found(q.QueryRowContext(ctx, `SELECT name, signer, allow_weak, dns_only, key_algorithm, revision
-		FROM signers WHERE name = ?`, name).Scan(&s.Authority, &s.Signer, &s.AllowWeak, &s.DNSOnly, &s.KeyAlgorithm, &s.Revision))
-	if err == nil && !found {
-		err = fault.New(fault.NotFound, "no-signer", "%.200s has no signer", resource.Last(name)).
-			Do("pin your CA's root and name its signer with `csm ca set-signer`")
-	}
-	return s, err
-}
-
-func applySetSigner(a *state.Apply, c *clusterv1.SetSigner) (*clusterv1.Empty, error) {
-	if _, err := authority.InState(a.Context(), a.Querier(), c.Authority); err != nil {
-		return nil, err
-	}
-
-	// A cookie means nothing to another signer, so that one gets the request.
-	if _, err := a.Exec(`UPDATE signer_orders SET state = ?1, cookie = '', problem = '', remedy = '', attempts = 0, due_ms = 0, revision = ?2
-		WHERE authority = ?3 AND state IN (?1, ?4) AND ?5 <> (SELECT signer FROM signers WHERE name = ?3)`,
-		Open, a.Index, c.Authority, Pending, c.Signer); err != nil {
-		return nil, err
-	}
-	if _, err := a.Exec(`INSERT OR REPLACE INTO signers (name, signer, allow_weak, dns_only, key_algorithm, revision) VALUES (?,?,?,?,?,?)`,
-		c.Authority, c.Signer, state.Flag(c.AllowWeak), state.Flag(c.DnsOnly), c.KeyAlgorithm, a.Index); err != nil {
-		return nil, err
-	}
-
-	a.Record(signerSet.On(c.Authority).With("signer", c.Signer).With("allowWeak", strconv.FormatBool(c.AllowWeak)).
-		With("dnsOnly", strconv.FormatBool(c.DnsOnly)))
-	a.Touch(state.Updated, c.Authority)
-	a.Touch(state.Signalled, Signal)
-	record.SignalTarget(a, resource.Parent(c.Authority))
-	return &clusterv1.Empty{}, nil
-}
-
 // Choice is what a cluster has named for its CQL ports. The zero value means its own authority.
 type Choice struct {
 	// Authority signs. Clients already get the root of Announced.
@@ -84,6 +41,14 @@ func ReadChoice(ctx context.Context, q state.Querier, cluster string) (c Choice,
 // Clusters returns the clusters that have ever made a choice.
 func Clusters(ctx context.Context, q state.Querier) ([]string, error) {
 	return state.Collect(ctx, q, state.Text, `SELECT cluster FROM cluster_signers ORDER BY cluster`)
+}
+
+// ClustersOf returns the clusters that an authority signs for.
+func ClustersOf(ctx context.Context, q state.Querier, authority string) ([]string, error) {
+	if in, err := inForce(ctx, q); !in {
+		return nil, err
+	}
+	return state.Collect(ctx, q, state.Text, `SELECT cluster FROM cluster_signers WHERE authority = ? ORDER BY cluster`, authority)
 }
 
 // Roots returns, in DER, the roots of other CAs that a cluster's clients need: those that it has named or announced, and
@@ -115,6 +80,22 @@ func hasRevokedRoot(ctx context.Context, q state.Querier, name string) (bool, er
 	}
 	ca, err := authority.InState(ctx, q, name)
 	return err == nil && pinnedRoot(ca).State == authority.Revoked, err
+}
+
+// IsForgotten reports whether a restore has lost the choice under which a node got a certificate below this root, given by its
+// SHA-256. since is the index of the restore. A choice that an operator has made after it stands.
+func IsForgotten(ctx context.Context, q state.Querier, cluster string, root []byte, since uint64) (bool, error) {
+	c, err := ReadChoice(ctx, q, cluster)
+	if err != nil {
+		return false, err
+	}
+	if c.Revision >= since && c.Announced == "" {
+		return false, nil
+	}
+
+	var isChosen bool
+	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM issuers WHERE authority = ? AND sha256 = ?)`, c.Authority, root).Scan(&isChosen)
+	return !isChosen, err
 }
 
 // CheckUnused refuses to take the peer CA from a cluster that uses another CA, if both ports would then share a keystore.

@@ -33,8 +33,7 @@ var (
 // errPanicked stands for the result of a call that panicked. Dispatch repeats the panic when the other calls have ended.
 var errPanicked = errors.New("the call panicked")
 
-// Dispatch handles the orders and revocations that are due, and returns when none is left. Each authority has one call at a
-// time, because clients such as lego lock their account and their port. A slow authority delays no other.
+// Dispatch handles the orders and revocations that are due, and returns when none is left. A slow authority delays no other.
 func (s *Service) Dispatch(ctx context.Context) error {
 	if !s.Store.InForce(Schema) {
 		return nil
@@ -109,6 +108,12 @@ func (s *Service) due(ctx context.Context) ([]Order, error) {
 }
 
 func (s *Service) handle(ctx context.Context, o Order) error {
+	done, err := s.turns.take(ctx, o.Authority)
+	if err != nil {
+		return err
+	}
+	defer done()
+
 	settings, err := s.Settings(ctx, o.Authority)
 	if err != nil {
 		return err

@@ -22,6 +22,14 @@ const SchemaWithdrawals = 10090
 // SchemaChains lets the CAs of a chain decide whether a certificate is usable, and lets a renewed intermediate replace one.
 const SchemaChains = 10100
 
+// SchemaRequests gives signers a subject and added names, and lets a change of the requests replace the open orders.
+const SchemaRequests = 10130
+
+const requestColumns = `
+ALTER TABLE signers ADD COLUMN subject TEXT NOT NULL DEFAULT '';
+ALTER TABLE signers ADD COLUMN added_names TEXT NOT NULL DEFAULT '';
+ALTER TABLE signers ADD COLUMN requests_changed INTEGER NOT NULL DEFAULT 0;`
+
 // Signal wakes the leader's loop.
 const Signal = "system/orderSignals"
 
@@ -104,6 +112,9 @@ func Module() state.Module {
 			{Number: Schema, SQL: schema, Opens: "certificates of CQL ports from another CA (csm ca set-signer)"},
 			{Number: SchemaWithdrawals, Opens: "withdrawal of orders that a node is no longer entitled to"},
 			{Number: SchemaChains, Opens: "renewed intermediates of another CA, and new orders once one of its CAs is revoked"},
+		},
+		Alterations: []state.Alteration{
+			{Number: SchemaRequests, SQL: requestColumns, Opens: "subjects and added names of signers (csm ca set-signer --subject, --allow-name)"},
 		},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Schema, applySetSigner)

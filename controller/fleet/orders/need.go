@@ -35,6 +35,8 @@ type storeView struct {
 	// hasOwnLeaf is true if CSM has installed a leaf. raised is the generation of a renewal that an operator waits for, or 0.
 	hasOwnLeaf bool
 	raised     uint64
+	// takesSubject is false for an agent that puts only a common name into a request.
+	takesSubject bool
 	// orders holds the store's orders, oldest first.
 	orders []Order
 }
@@ -51,6 +53,8 @@ type Need struct {
 	Current, Open, Install *Order
 	// OwnLeaf is true while the store has not left CSM's own CA.
 	OwnLeaf bool
+	// Obstacle says why the store cannot order, or is zero.
+	Obstacle Obstacle
 }
 
 // Applies reports whether another CA signs for the store.
@@ -69,9 +73,9 @@ func decide(v storeView, now time.Time) (n Need) {
 	}
 
 	n.Settings, n.Names, n.OwnLeaf = v.settings, v.names, n.Current == nil && v.hasOwnLeaf
-	ticket := sha256.Sum256(fmt.Appendf(nil, "%d %s %s %q %s", v.choice.Revision, latest.Name, v.settings.Authority, v.names.All(),
-		v.settings.KeyAlgorithm))
-	n.Ticket = hex.EncodeToString(ticket[:16])
+	ticket := sha256.Sum256(fmt.Appendf(nil, "%d %s %s %q %s%s", v.choice.Revision, latest.Name, v.settings.Authority, v.names.All(),
+		v.settings.KeyAlgorithm, v.settings.Subject))
+	n.Ticket, n.Obstacle = hex.EncodeToString(ticket[:16]), findObstacle(v.settings, v.names, v.takesSubject)
 
 	isUsable := func(o *Order) bool {
 		return o != nil && o.State == Issued && !o.IsRevoked() && o.NotAfter.Sub(now) > minUsable
@@ -82,7 +86,7 @@ func decide(v storeView, now time.Time) (n Need) {
 
 	fits := latest.Authority == v.settings.Authority && slices.Equal(latest.Names.All(), v.names.All())
 	switch {
-	case fits && latest.State.IsUnanswered():
+	case fits && latest.State.IsUnanswered() && !v.settings.outdates(latest):
 		n.Open = &latest
 	case fits && !latest.Installed && isUsable(&latest):
 		n.Install = &latest
@@ -129,6 +133,15 @@ func readStore(ctx context.Context, q state.Querier, choice Choice, node, store 
 	}
 
 	v.choice, v.isSeparate = choice, hasPeerCA || store == "client"
+	v.takesSubject = facts.OtherCa != nil
+	if len(facts.OtherCa.GetRootSha256()) > 0 { // a restore may have lost its order, and CSM must not take that CA's place
+		knowsRoots, err := state.InForce(ctx, q, SchemaRequests)
+		if err != nil {
+			return v, err
+		}
+		v.hasOwnLeaf = v.hasOwnLeaf && !knowsRoots
+	}
+
 	if v.orders, err = selectOrders(ctx, q, `o.node = ? AND o.store = ?`, node, store); err != nil || choice.Authority == "" {
 		return v, err
 	}
@@ -213,7 +226,10 @@ func (n Need) signing() (*agentv1.Signing, error) {
 
 	g := &agentv1.Signing{Ticket: n.Ticket, CommonName: signer.CommonName(names), Dns: n.Names.DNS, Ips: n.Names.IPs,
 		KeyAlgorithm: n.Settings.KeyAlgorithm, OwnLeaf: n.OwnLeaf}
-	if !n.OrderAt.IsZero() && !n.Names.Empty() {
+	if g.Subject, err = n.Settings.EncodeSubject(names); err != nil {
+		return nil, err
+	}
+	if !n.OrderAt.IsZero() && n.Obstacle == NoObstacle {
 		g.OrderAt = timestamppb.New(n.OrderAt)
 	}
 	if n.Open != nil && n.Open.State != Stopped {

@@ -138,14 +138,23 @@ func IsOrdered(ctx context.Context, q state.Querier, cluster string, leaf []byte
 	return len(found) > 0, err
 }
 
-// AwaitedBy returns the ID of the authority that a store, given by its full name, has an unanswered order with, or "".
-func AwaitedBy(ctx context.Context, q state.Querier, store string) (string, error) {
+// AwaitedBy returns the ID of the authority that a store, given by its full name, has an unanswered order with, or
+// cannot order from. It returns "" for any other store.
+func AwaitedBy(ctx context.Context, q state.Querier, store string, now time.Time) (string, error) {
 	if in, err := inForce(ctx, q); !in {
 		return "", err
 	}
 	found, err := selectOrders(ctx, q, `o.node = ? AND o.store = ? AND `+isWanted, resource.Parent(store), resource.Last(store))
-	if len(found) == 0 {
+	if err != nil {
 		return "", err
 	}
-	return resource.Last(found[0].Authority), err
+	if len(found) > 0 {
+		return resource.Last(found[0].Authority), nil
+	}
+
+	need, err := ReadNeed(ctx, q, resource.Parent(store), resource.Last(store), now)
+	if need.Obstacle == NoObstacle {
+		return "", err
+	}
+	return resource.Last(need.Settings.Authority), err
 }

@@ -56,6 +56,8 @@ func (s *Service) checkEntitled(ctx context.Context, o Order) error {
 			return errVoid("%s no longer signs for %s", resource.Last(o.Authority), node)
 		case !slices.Equal(need.Names.All(), o.Names.All()):
 			return errVoid("the names of %s have changed", node)
+		case need.Settings.outdates(o):
+			return errVoid("the subject or the kind of key that %s wants has changed", resource.Last(o.Authority))
 		}
 		return nil
 	})

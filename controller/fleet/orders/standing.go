@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Standing says how far a cluster has come with its choice. The lists hold full names of nodes.
@@ -23,6 +24,8 @@ type Standing struct {
 	Nodes, Serving []string
 	// Unable have no store that serves only CQL. Trusting have one of Roots in a truststore.
 	Unable, Trusting []string
+	// Blocked have such a store, but cannot order.
+	Blocked []Blocked
 	// Shared is as in Adoption.
 	Shared []string
 	// Weak describes the weakest part of one installed chain, or is empty.
@@ -49,6 +52,22 @@ func (s *Standing) noteRevoked(ctx context.Context, q state.Querier, o Order, kn
 	return nil
 }
 
+// noteBlocked adds a node if it cannot order. column holds its names as the table of nodes does.
+func (s *Standing) noteBlocked(ctx context.Context, q state.Querier, settings Settings, node, column string, f *agentv1.StoreFacts) error {
+	if !settings.DNSOnly && settings.Subject == "" {
+		return nil
+	}
+
+	names, err := NamesFor(ctx, q, settings, resource.Parent(node), column)
+	if err != nil {
+		return fmt.Errorf("read the names of %s: %w", node, err)
+	}
+	if obstacle := findObstacle(settings, names, f.OtherCa != nil); obstacle != NoObstacle {
+		s.Blocked = append(s.Blocked, Blocked{node, obstacle})
+	}
+	return nil
+}
+
 // ReadStanding reads the standing of a cluster.
 func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Standing, err error) {
 	if s.Choice, err = ReadChoice(ctx, q, cluster); err != nil {
@@ -62,21 +81,15 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 		return s, err
 	}
 
-	type store struct {
-		node, authority, chain, weak string
-		proven                       []byte
-		isSeparate, isManaged        bool
-		facts                        *agentv1.StoreFacts
-	}
-	stores, err := state.Collect(ctx, q, func(r state.Scanner) (x store, _ error) {
-		return x, r.Scan(&x.node, state.Proto(&x.facts), &x.proven, &x.authority, &x.chain, &x.weak, &x.isManaged, &x.isSeparate)
-	}, `SELECT s.node, coalesce(s.facts, x''), s.proven_sha256, coalesce(o.authority, ''), coalesce(o.chain, ''), coalesce(o.weak, ''),
-		s.wanted_sha256 IS NOT NULL,
-		s.store = 'client' OR o.name IS NOT NULL OR EXISTS (SELECT 1 FROM stores p WHERE p.node = s.node AND p.store = 'peers')
-		FROM stores s LEFT JOIN signer_orders o ON o.node = s.node AND o.store = s.store AND o.leaf_sha256 = s.leaf_sha256
-		WHERE `+state.Below("s.node")+` ORDER BY s.node`, cluster)
+	stores, err := readStandingStores(ctx, q, cluster)
 	if err != nil {
 		return s, fmt.Errorf("read the stores of %s: %w", cluster, err)
+	}
+	var settings Settings
+	if s.Authority != "" {
+		if settings, err = ReadSettings(ctx, q, s.Authority); err != nil {
+			return s, err
+		}
 	}
 
 	able, cas := map[string]bool{}, map[string]*authority.Authority{}
@@ -94,7 +107,11 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 			continue
 		}
 
-		able[x.node] = x.isSeparate && len(x.facts.Ports) == 1
+		if able[x.node] = x.isSeparate && len(x.facts.Ports) == 1; able[x.node] {
+			if err := s.noteBlocked(ctx, q, settings, x.node, x.names, x.facts); err != nil {
+				return s, err
+			}
+		}
 		isProved := len(x.proven) > 0 && bytes.Equal(x.proven, x.facts.LeafSha256)
 		if x.isManaged && isProved && x.authority == s.Authority {
 			s.Serving = append(s.Serving, x.node)
@@ -112,6 +129,25 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 		s.Shared, err = sharingNodes(ctx, q, cluster)
 	}
 	return s, err
+}
+
+// standingStore is a store, its node's names, and the order whose certificate it holds.
+type standingStore struct {
+	node, names            string
+	authority, chain, weak string
+	proven                 []byte
+	isSeparate, isManaged  bool
+	facts                  *agentv1.StoreFacts
+}
+
+func readStandingStores(ctx context.Context, q state.Querier, cluster string) ([]standingStore, error) {
+	return state.Collect(ctx, q, func(r state.Scanner) (x standingStore, _ error) {
+		return x, r.Scan(&x.node, &x.names, state.Proto(&x.facts), &x.proven, &x.authority, &x.chain, &x.weak, &x.isManaged, &x.isSeparate)
+	}, `SELECT s.node, coalesce((SELECT names FROM nodes WHERE name = s.node), ''), coalesce(s.facts, x''), s.proven_sha256,
+		coalesce(o.authority, ''), coalesce(o.chain, ''), coalesce(o.weak, ''), s.wanted_sha256 IS NOT NULL,
+		s.store = 'client' OR o.name IS NOT NULL OR EXISTS (SELECT 1 FROM stores p WHERE p.node = s.node AND p.store = 'peers')
+		FROM stores s LEFT JOIN signer_orders o ON o.node = s.node AND o.store = s.store AND o.leaf_sha256 = s.leaf_sha256
+		WHERE `+state.Below("s.node")+` ORDER BY s.node`, cluster)
 }
 
 func isCQL(p *agentv1.Port) bool { return p.Kind == agentv1.PortKind_PORT_KIND_CQL }

@@ -11,12 +11,16 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
+	"github.com/cassandra-security-manager/csm/controller/platform/slow"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
+
+// maxTurnWait leaves a test the time for the slowest signer to sign and to revoke.
+const maxTurnWait = slow.Limit - 2*signer.MaxTimeout
 
 // Trial is the result of Test.
 type Trial struct {
@@ -48,6 +52,14 @@ func (s *Service) Test(ctx context.Context, name, cluster string) (t Trial, _ er
 	if err != nil {
 		return t, err
 	}
+
+	waiting, cancel := context.WithTimeout(ctx, maxTurnWait)
+	defer cancel()
+	done, err := s.turns.take(waiting, name)
+	if err != nil {
+		return t, err
+	}
+	defer done()
 
 	if err := s.permitFor(ctx, name, names.node); err != nil {
 		t.fail(err)
@@ -118,7 +130,7 @@ func (s *Service) trySigning(ctx context.Context, settings Settings, ca signer.S
 	if err != nil {
 		return err
 	}
-	if terms.CSR, err = throwawayRequest(algorithm.Key(settings.KeyAlgorithm), names); err != nil {
+	if terms.CSR, err = throwawayRequest(settings, names); err != nil {
 		return err
 	}
 
@@ -152,14 +164,17 @@ func (s *Service) trySigning(ctx context.Context, settings Settings, ca signer.S
 	return nil
 }
 
-func throwawayRequest(alg algorithm.Key, names certificate.Names) (*x509.CertificateRequest, error) {
-	key, err := algorithm.Generate(alg, rand.Reader)
+func throwawayRequest(s Settings, names certificate.Names) (*x509.CertificateRequest, error) {
+	key, err := algorithm.Generate(algorithm.Key(s.KeyAlgorithm), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
 
 	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: signer.CommonName(names)}, DNSNames: names.DNS}
 	if template.IPAddresses, _, err = names.X509(); err != nil {
+		return nil, err
+	}
+	if template.RawSubject, err = s.EncodeSubject(names); err != nil {
 		return nil, err
 	}
 	der, err := certificate.CreateRequest(template, key)

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
@@ -16,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
@@ -104,6 +106,7 @@ func (s Sources) readNodes(ctx context.Context, cluster, authority string) ([]re
 		nodes[i] = readiness.Node{Name: n.Name, State: n.State, StateReason: n.StateReason, Connected: n.Connected,
 			Since: n.Transition, Agent: n.Agent, Instance: n.Instance, Stores: n.Stores}
 		nodes[i].Names, nodes[i].AllowedKeys = &readiness.HostNames{DNS: n.Names.DNS, IPs: n.Names.IPs}, keys
+		nodes[i].Scanned = !slices.ContainsFunc(n.Stores, hasLeaf) // an empty inventory leaves no record
 		at[n.Name] = &nodes[i]
 	}
 	parsed := map[string]*readiness.Parsed{}
@@ -135,6 +138,8 @@ func (s Sources) readNodes(ctx context.Context, cluster, authority string) ([]re
 	}
 	return nodes, nil
 }
+
+func hasLeaf(s *agentv1.StoreFacts) bool { return len(s.LeafSha256) > 0 }
 
 // allowedKeys returns the key algorithms that the cluster's node template allows, or nil if it sets no limit.
 func (s Sources) allowedKeys(ctx context.Context, cluster, authority string) ([]algorithm.Key, error) {

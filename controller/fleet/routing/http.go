@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/slow"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -132,6 +133,9 @@ func (r *Router) relay(w http.ResponseWriter, req *http.Request, holder string, 
 		return false, err
 	}
 	limit.Reset(answerWithin)
+	if call.Port == apiPort && slow.Is(req.Method, req.URL.Path) {
+		limit.Reset(slow.Limit + answerWithin)
+	}
 	part, err := stream.Recv()
 	if err = fault.FromGRPC(err); err != nil {
 		return !fault.HasReason(err, "starting") && !fault.HasReason(err, notServed), err

@@ -151,7 +151,16 @@ func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust
 		c.add(health.Error, "retired a CA after the backup, so renewals wait", retiring,
 			fmt.Sprintf("on resume, the cluster retires it too and uses the CA %s", resource.Last(t.Authority)))
 	}
-	if changed := nodes(ahead.Store.NeedsRenewal); len(changed) > 0 {
+	forgotten, err := underForgottenCA(ctx, q, stores, status.Index)
+	if err != nil {
+		return err
+	}
+	if len(forgotten) > 0 {
+		c.follow = follow
+		c.add(health.Error, "serve a certificate of a CA that the cluster named after the backup, and keep it for now",
+			nodes(forgotten.contains), ahead.ForgottenCARemedy(c.cluster))
+	}
+	if changed := nodes(func(s ahead.Store) bool { return s.NeedsRenewal() && !forgotten.contains(s) }); len(changed) > 0 {
 		signers, err := describeSigners(ctx, q, t.Authority, c.cluster)
 		if err != nil {
 			return err
@@ -168,9 +177,32 @@ func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust
 	return nil
 }
 
+// storeSet holds the full names of stores.
+type storeSet map[string]bool
+
+func (set storeSet) contains(s ahead.Store) bool { return set[resource.Store(s.Node, s.Store)] }
+
+func underForgottenCA(ctx context.Context, q state.Querier, stores []ahead.Store, since uint64) (storeSet, error) {
+	set := storeSet{}
+	for _, s := range stores {
+		isForgotten, err := s.HasForgottenCA(ctx, q, since)
+		if err != nil {
+			return nil, fmt.Errorf("compare the CA of %s: %w", s.Node, err)
+		}
+		if isForgotten {
+			set[resource.Store(s.Node, s.Store)] = true
+		}
+	}
+	return set, nil
+}
+
 var restoreHeld = health.Define(health.Kind{Type: "restore-held", Scope: health.Anywhere, Severity: health.Error,
 	Check: health.CheckControllers, Runbook: "all-controllers-lost", Advice: true, WaitsFor: "restore:resume",
 	Doc: "After a restore, unfinished work or renewals wait for a review."})
+
+var cqlCAForgotten = health.Define(health.Kind{Type: "cql-ca-forgotten", Scope: health.Cluster, Severity: health.Error,
+	Check: health.CheckExpiry, Advice: true, WaitsFor: "cluster:setCqlAuthority",
+	Doc: "CQL ports serve certificates of a CA outside CSM that the restored backup does not name for their cluster."})
 
 // BlockedRings returns a condition for each ring that renews nothing after the hold, because it has left the backup's CA.
 func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]health.Condition, error) {
@@ -189,6 +221,15 @@ func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]he
 			if !t.Released && slices.ContainsFunc(stores, func(s ahead.Store) bool { return len(s.Retired) > 0 }) {
 				found = append(found, HeldCondition(cluster, status,
 					"renewals in "+displayName(cluster)+" wait: the ring has retired a CA that the restored state still uses"))
+			}
+
+			forgotten, err := underForgottenCA(ctx, q, stores, status.Index)
+			if err != nil {
+				return nil, err
+			}
+			if !t.Released && len(forgotten) > 0 {
+				found = append(found, cqlCAForgotten.On(cluster, "the CQL ports of %d nodes are not renewed: the cluster named their CA "+
+					"only after the restored backup", len(forgotten)).From(status.Time).Do(ahead.ForgottenCARemedy(cluster)))
 			}
 		}
 		return found, err

@@ -17,7 +17,8 @@ var suspendedOperations = slices.Concat(
 	// These keep the rings running.
 	strings.Fields(`buildCRLs renewIssuer renewNode resumeNode rejoinNode replaceNode cycleNodeLinks approveNode resumeMigration
 		resumeRollout resumeRotation setAsideRotation resumeRemediation unfreezeNode unfreezeCluster unfreezeTenant recoverTenantKeys
-		approveRequest denyRequest approveApproval denyApproval cancelApproval cancelJob rekeyIssuer createTenantSilence`),
+		approveRequest denyRequest approveApproval denyApproval cancelApproval cancelJob rekeyIssuer createTenantSilence
+		answerOrders retryOrders`),
 	// These take the tenant apart.
 	strings.Fields(`removeNode forgetNode releaseCluster forgetCluster removeAnchor removeCrossCertificate deleteApplication
 		deleteTenantChannel deleteTenantRole deleteReport deleteReportSchedule`),
@@ -25,9 +26,9 @@ var suspendedOperations = slices.Concat(
 	strings.Fields(`resumeTenant deleteTenant setTenantQuota`),
 )
 
-// systemOperations can destroy a tenant's records or move its keys. During a suspension they need a role on the system, as the
-// suspension did.
-var systemOperations = []string{"releaseLegalHold", "shredTenant", "bindTenant"}
+// systemOperations can destroy a tenant's records, move its keys, or replace a CA that has stopped signing for its nodes.
+// During a suspension they need a role on the system, as the suspension did.
+var systemOperations = []string{"releaseLegalHold", "shredTenant", "bindTenant", "setSigner", "testSigner", "setCqlAuthority"}
 
 func worksWhileSuspended(ctx context.Context, c *rest.Call) bool {
 	if slices.Contains(systemOperations, c.Operation) {

@@ -247,6 +247,12 @@ func ReplacementRemedy(name string) string {
 		resource.Segment(name, "tenants"), resource.Last(name))
 }
 
+// PinnedReplacementRemedy is ReplacementRemedy for an authority without keys.
+func PinnedReplacementRemedy(name string) string {
+	return fmt.Sprintf("pin your CA's next root with `csm ca set-signer NEW -T %s --root FILE --signer SIGNER`, give it to the clients, "+
+		"and run `csm cluster set-cql-ca CLUSTER -T %[1]s --ca NEW --reason WHY` for each cluster", resource.Segment(name, "tenants"))
+}
+
 // chooseReachable is like chooseIssuer, but avoids issuers whose keys were recently unreachable, unless there are no others.
 func (s *Authorities) chooseReachable(ctx context.Context, a *Authority, region string) *Issuer {
 	now := s.clock.Now()

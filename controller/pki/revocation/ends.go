@@ -19,6 +19,8 @@ type End struct {
 	NotAfter          time.Time
 	// Foreign says that the CA that signed it is not here. Succeeded: a newer issuing CA signs for its region.
 	Foreign, Succeeded bool
+	// Pinned says that CSM has no key of the authority, which signs through a signer.
+	Pinned bool
 	// VaultParent is that of the issuer.
 	VaultParent string
 	// Lists and Deltas are for the complete and the delta list that ends first, Signer is for the certificate of the OCSP signer. They are
@@ -81,9 +83,9 @@ func (s *Publisher) endsOf(ctx context.Context, a *authority.Authority) (out []E
 		}
 
 		e := End{Authority: a.Name, Issuer: i.Name, Kind: i.Kind, Region: i.Region, NotAfter: i.Certificate.NotAfter,
-			VaultParent: i.VaultParent,
-			Foreign:     i.External() || i.Kind == authority.Issuing && !a.UnderOwnRoot(i),
-			Succeeded:   i.Kind == authority.Issuing && !a.Signs(i) || i.Kind == authority.Peer} // a peer CA ends with its root
+			VaultParent: i.VaultParent, Pinned: a.HasNoKey(),
+			Foreign:   i.External() || i.Kind == authority.Issuing && !a.UnderOwnRoot(i),
+			Succeeded: i.Kind == authority.Issuing && !a.Signs(i) || i.Kind == authority.Peer} // a peer CA ends with its root
 		if i.Kind == authority.Intermediate && a.HasNoKey() { // its owner replaces it, and nodes order before their chain ends
 			e.Succeeded = true
 		}

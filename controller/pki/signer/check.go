@@ -32,9 +32,10 @@ type Terms struct {
 	CSR  *x509.CertificateRequest
 	Root *x509.Certificate
 	// Known holds intermediates from earlier answers, which complete a chain.
-	Known     []*x509.Certificate
-	AllowWeak bool
-	Now       time.Time
+	Known      []*x509.Certificate
+	AllowWeak  bool
+	AddedNames AddedNames
+	Now        time.Time
 }
 
 // Verdict is the result of Check.
@@ -69,7 +70,7 @@ func Check(certs []*x509.Certificate, t Terms) Verdict {
 		return v
 	}
 
-	v.checkNames(certificate.OfRequest(t.CSR))
+	v.checkNames(certificate.OfRequest(t.CSR), t.AddedNames)
 	v.checkUsages()
 	if v.checkDates(t.Now) {
 		v.findPath(slices.Concat(certs, t.Known), t)
@@ -83,17 +84,17 @@ func Check(certs []*x509.Certificate, t Terms) Verdict {
 
 var oidSubjectAltName = asn1.ObjectIdentifier{2, 5, 29, 17}
 
-func (v *Verdict) checkNames(asked certificate.Names) {
+func (v *Verdict) checkNames(asked certificate.Names, allowed AddedNames) {
 	got := certificate.OfCertificate(v.Leaf)
 	if missing := got.Missing(asked); !missing.Empty() {
-		remedy := "have the CA copy the subject alternative names of the request (openssl: -copy_extensions copy)"
+		remedy := "have the CA copy the subject alternative names of the request (openssl x509: -copy_extensions copy; openssl ca: copy_extensions = copy)"
 		if len(missing.DNS) == 0 {
 			remedy += "; if it signs no addresses, set the signer with --dns-only"
 		}
 		v.refuse(remedy, "the certificate lacks the names %.300s", missing)
 	}
-	if extra := asked.Missing(got); !extra.Empty() {
-		v.refuse("have the CA add no names", "the certificate has names that were not requested: %.300s", extra)
+	if extra := allowed.forRequest(asked).Missing(asked.Missing(got)); !extra.Empty() {
+		v.refuse(addedNamesRemedy(allowing(extra, asked)), "the certificate has names that were not requested: %.300s", extra)
 	}
 
 	hasCriticalNames := false

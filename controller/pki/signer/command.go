@@ -34,8 +34,11 @@ const (
 	exitUnsupported  = 6
 )
 
+// MaxTimeout is the longest time that one call of a signer may take.
+const MaxTimeout = 30 * time.Minute
+
 const (
-	defaultTimeout, maxTimeout = 2 * time.Minute, 30 * time.Minute
+	defaultTimeout = 2 * time.Minute
 	// maxOutput and maxCookie are in bytes.
 	maxOutput, maxCookie = 64 << 10, 1024
 	maxDelay             = 7 * 24 * time.Hour
@@ -61,7 +64,7 @@ func CheckCommands(p *config.Problems, key string, all []CommandConfig) {
 		if !filepath.IsAbs(c.Path) {
 			p.Add(at+".path", "is not an absolute path", "write the whole path of the program")
 		}
-		if c.Timeout < 0 || c.Timeout > maxTimeout {
+		if c.Timeout < 0 || c.Timeout > MaxTimeout {
 			p.Add(at+".timeout", "is out of range", "use at most 30m")
 		}
 	}

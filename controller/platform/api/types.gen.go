@@ -61,22 +61,24 @@ type AccessExplanation struct {
 }
 
 type AccessRequest struct {
-	Approval    string     `json:"approval"`
-	Bundle      string     `json:"bundle"` // the requester downloads it
-	CreateTime  time.Time  `json:"createTime"`
-	Drift       []string   `json:"drift,omitzero"` // what was changed outside CSM, as the statements that would restore it
-	EndReason   string     `json:"endReason,omitzero"`
-	EndTime     time.Time  `json:"endTime,omitzero"` // when the end was proved on the last node
-	ExpireTime  time.Time  `json:"expireTime,omitzero"`
-	LastUseTime time.Time  `json:"lastUseTime,omitzero"`
-	LoginRole   string     `json:"loginRole"` // the name under which Cassandra logs the sessions
-	Name        string     `json:"name"`
-	Problem     string     `json:"problem,omitzero"` // why the role is still pending or ending, or a difference that apply cannot undo
-	Proofs      []EndProof `json:"proofs,omitzero"`
-	Reason      string     `json:"reason"`
-	Requester   string     `json:"requester"`
-	Role        string     `json:"role"`
-	State       string     `json:"state"` // unknown: CSM no longer has a record of the login role (known values: pending, active, ending, ended, unknown)
+	Approval     string     `json:"approval"`
+	Bundle       string     `json:"bundle"` // the requester downloads it
+	CreateTime   time.Time  `json:"createTime"`
+	Drift        []string   `json:"drift,omitzero"` // what was changed outside CSM, as the statements that would restore it
+	EndReason    string     `json:"endReason,omitzero"`
+	EndTime      time.Time  `json:"endTime,omitzero"` // when the end was proved on the last node
+	ExpireTime   time.Time  `json:"expireTime,omitzero"`
+	LastUseTime  time.Time  `json:"lastUseTime,omitzero"`
+	LoginRole    string     `json:"loginRole"` // the name under which Cassandra logs the sessions
+	Name         string     `json:"name"`
+	PasswordTime time.Time  `json:"passwordTime,omitzero"` // the newest write to the role's password or login that CSM has seen
+	Problem      string     `json:"problem,omitzero"`      // why the role is still pending or ending, or a difference that apply cannot undo
+	Proofs       []EndProof `json:"proofs,omitzero"`
+	Reason       string     `json:"reason"`
+	Requester    string     `json:"requester"`
+	Revived      string     `json:"revived,omitzero"` // why the role may give access that CSM has ended, as after a restore of Cassandra
+	Role         string     `json:"role"`
+	State        string     `json:"state"` // unknown: CSM no longer has a record of the login role (known values: pending, active, ending, ended, unknown)
 }
 
 type AccessResult struct {
@@ -1303,29 +1305,31 @@ type DatabasePlan struct {
 }
 
 type DatabaseRole struct {
-	ActiveTime  time.Time   `json:"activeTime,omitzero"` // when the ring first had the role
-	CreateTime  time.Time   `json:"createTime"`
-	Datacenters []string    `json:"datacenters,omitzero"` // the only data centres that serve it; default: as it is
-	Drift       []string    `json:"drift,omitzero"`       // what was changed outside CSM, as the statements that would restore it
-	EndReason   string      `json:"endReason,omitzero"`
-	EndTime     time.Time   `json:"endTime,omitzero"` // when the end was proved on the last node
-	ExpireTime  time.Time   `json:"expireTime,omitzero"`
-	Grants      []DataGrant `json:"grants,omitzero"`
-	Holder      string      `json:"holder,omitzero"`      // the bundle or the directory user that the role is for
-	Identities  []string    `json:"identities,omitzero"`  // SPIFFE IDs that log in as the role
-	LastUseTime time.Time   `json:"lastUseTime,omitzero"` // when a survey last saw an open session, to within five minutes
-	Login       bool        `json:"login,omitzero"`
-	MemberOf    []string    `json:"memberOf,omitzero"` // roles whose permissions it inherits
-	Name        string      `json:"name"`
-	Networks    []string    `json:"networks,omitzero"` // the only CIDR groups that it connects from; default: as it is
-	Owner       string      `json:"owner,omitzero"`    // subject that decides in access reviews
-	Problem     string      `json:"problem,omitzero"`  // why the role is still pending or ending, or a difference that apply cannot undo
-	Proofs      []EndProof  `json:"proofs,omitzero"`
-	Revision    int         `json:"revision"`
-	RevokedBy   string      `json:"revokedBy,omitzero"` // the access review that keeps the role from being created again
-	Role        string      `json:"role"`               // name in Cassandra; capitals count
-	Source      string      `json:"source"`             // (known values: file, group, api, bundle)
-	State       string      `json:"state"`              // (known values: pending, active, ending, ended)
+	ActiveTime   time.Time   `json:"activeTime,omitzero"` // when the ring first had the role
+	CreateTime   time.Time   `json:"createTime"`
+	Datacenters  []string    `json:"datacenters,omitzero"` // the only data centres that serve it; default: as it is
+	Drift        []string    `json:"drift,omitzero"`       // what was changed outside CSM, as the statements that would restore it
+	EndReason    string      `json:"endReason,omitzero"`
+	EndTime      time.Time   `json:"endTime,omitzero"` // when the end was proved on the last node
+	ExpireTime   time.Time   `json:"expireTime,omitzero"`
+	Grants       []DataGrant `json:"grants,omitzero"`
+	Holder       string      `json:"holder,omitzero"`      // the bundle or the directory user that the role is for
+	Identities   []string    `json:"identities,omitzero"`  // SPIFFE IDs that log in as the role
+	LastUseTime  time.Time   `json:"lastUseTime,omitzero"` // when a survey last saw an open session, to within five minutes
+	Login        bool        `json:"login,omitzero"`
+	MemberOf     []string    `json:"memberOf,omitzero"` // roles whose permissions it inherits
+	Name         string      `json:"name"`
+	Networks     []string    `json:"networks,omitzero"`     // the only CIDR groups that it connects from; default: as it is
+	Owner        string      `json:"owner,omitzero"`        // subject that decides in access reviews
+	PasswordTime time.Time   `json:"passwordTime,omitzero"` // the newest write to the role's password or login that CSM has seen
+	Problem      string      `json:"problem,omitzero"`      // why the role is still pending or ending, or a difference that apply cannot undo
+	Proofs       []EndProof  `json:"proofs,omitzero"`
+	Revision     int         `json:"revision"`
+	Revived      string      `json:"revived,omitzero"`   // why the role may give access that CSM has ended, as after a restore of Cassandra
+	RevokedBy    string      `json:"revokedBy,omitzero"` // the access review that keeps the role from being created again
+	Role         string      `json:"role"`               // name in Cassandra; capitals count
+	Source       string      `json:"source"`             // (known values: file, group, api, bundle)
+	State        string      `json:"state"`              // (known values: pending, active, ending, ended)
 }
 
 type DatabaseRoleChange struct {
@@ -4201,23 +4205,27 @@ type SignCARequest struct {
 }
 
 type Signer struct {
-	AllowWeak    bool      `json:"allowWeak,omitzero"` // accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason
+	AllowNames   []string  `json:"allowNames,omitzero"` // names that the CA may add, such as www.{name}; needs a reason
+	AllowWeak    bool      `json:"allowWeak,omitzero"`  // accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason
 	Authority    string    `json:"authority"`
 	DNSOnly      bool      `json:"dnsOnly,omitzero"`      // leave addresses out of the requests
 	KeyAlgorithm string    `json:"keyAlgorithm,omitzero"` // of the nodes' keys; default P-384 (known values: P-384, RSA-4096)
 	RootExpires  time.Time `json:"rootExpires"`
 	RootSHA256   string    `json:"rootSha256"`
 	RootSubject  string    `json:"rootSubject"`
-	Signer       string    `json:"signer"` // person, vault:MOUNT/sign/ROLE, or command:NAME
+	Signer       string    `json:"signer"`           // person, vault:MOUNT/sign/ROLE, or command:NAME
+	Subject      string    `json:"subject,omitzero"` // what each request holds beside the common name
 }
 
 type SignerChange struct {
-	AllowWeak    bool   `json:"allowWeak,omitzero"`    // accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason
-	DNSOnly      bool   `json:"dnsOnly,omitzero"`      // leave addresses out of the requests
-	KeyAlgorithm string `json:"keyAlgorithm,omitzero"` // of the nodes' keys; default P-384 (known values: P-384, RSA-4096)
-	Reason       string `json:"reason,omitzero"`
-	Root         string `json:"root,omitzero"` // the root to pin and any intermediates: PEM, or PKCS#7 in PEM or base64; required for a new authority
-	Signer       string `json:"signer"`        // person, vault:MOUNT/sign/ROLE, or command:NAME
+	AllowNames   []string `json:"allowNames,omitzero"`   // names that the CA may add, such as www.{name}; needs a reason
+	AllowWeak    bool     `json:"allowWeak,omitzero"`    // accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason
+	DNSOnly      bool     `json:"dnsOnly,omitzero"`      // leave addresses out of the requests
+	KeyAlgorithm string   `json:"keyAlgorithm,omitzero"` // of the nodes' keys; default P-384 (known values: P-384, RSA-4096)
+	Reason       string   `json:"reason,omitzero"`
+	Root         string   `json:"root,omitzero"`    // the root to pin and any intermediates: PEM, or PKCS#7 in PEM or base64; required for a new authority
+	Signer       string   `json:"signer"`           // person, vault:MOUNT/sign/ROLE, or command:NAME
+	Subject      string   `json:"subject,omitzero"` // what each request holds beside the common name
 }
 
 type SignerOrder struct {

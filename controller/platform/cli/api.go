@@ -37,12 +37,10 @@ func (a *App) apiCommand() *cobra.Command {
 		if data != "" {
 			q.Body = json.RawMessage(data)
 		}
-		ctx, cancel := s.Global.Context(s.Cmd.Context())
-		defer cancel()
 		if strings.Contains(args[1], "watch=true") {
 			return s.copyStream(q)
 		}
-		ans, err := s.Client.do(ctx, q)
+		ans, err := s.do(q)
 		if err != nil {
 			return err
 		}

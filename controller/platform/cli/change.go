@@ -1,15 +1,19 @@
 package cli
 
 import (
+	"context"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/slow"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -109,11 +113,37 @@ func (s *Session) sendWithHash(q call) (*answer, error) {
 }
 
 func (s *Session) do(q call) (*answer, error) {
+	q.Header = q.Header.Clone() // the client adds an Idempotency-Key, which must not reach the next request
+	path, _, _ := strings.Cut(q.Path, "?")
+	if slow.Is(q.Method, "/"+strings.TrimPrefix(path, "/")) && q.Query.Get("validateOnly") == "" {
+		return s.doSlow(q)
+	}
+
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
-	q.Header = q.Header.Clone() // the client adds an Idempotency-Key, which must not reach the next request
 	return s.Client.do(ctx, q)
 }
+
+// doSlow waits as long as the controller may work, unless the user has set --timeout.
+func (s *Session) doSlow(q call) (*answer, error) {
+	limit := slow.Limit + ui.DefaultTimeout
+	if s.Cmd.Flags().Changed("timeout") {
+		limit = s.Global.Timeout
+	}
+	ctx, cancel := context.WithTimeout(s.Cmd.Context(), limit)
+	defer cancel()
+
+	notice := time.AfterFunc(slowNoticeAfter, func() { s.Say("the controller is still working; an HSM or another CA may take minutes") })
+	defer notice.Stop()
+
+	a, err := s.Client.do(ctx, q)
+	if fault.HasReason(err, "timeout") {
+		return nil, fault.From(err).Do("a controller finishes this request if it has received it; see `csm audit search` before you repeat it")
+	}
+	return a, err
+}
+
+const slowNoticeAfter = 20 * time.Second
 
 // computesNoPlans recognises the answer of a controller of an earlier release to a request for a plan.
 func computesNoPlans(err error) bool {

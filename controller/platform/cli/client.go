@@ -107,7 +107,8 @@ func (c *client) dial() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	direct := &http.Transport{TLSClientConfig: t, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 4,
-		DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext, TLSHandshakeTimeout: 10 * time.Second}
+		DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext, TLSHandshakeTimeout: 10 * time.Second,
+		HTTP2: &http.HTTP2Config{SendPingTimeout: 20 * time.Second}} // tells a controller that hangs from one that works slowly
 	c.http = &http.Client{Transport: newProxyFallback(direct, http.ProxyFromEnvironment)}
 }
 

@@ -64,6 +64,9 @@ func (n *Node) Propose(ctx context.Context, p state.Proposal) (_ state.Result, e
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(timeout, state.MaxDeadline))
 	defer cancel()
+	if err := ctx.Err(); err != nil { // Acquire would fail too, and blame the other writes
+		return state.Result{}, fault.Wrap(err, fault.Unavailable, "deadline-passed", "the request ended before its write began").Do("try again")
+	}
 	size := int64(proto.Size(e))
 	if err := n.proposing.Acquire(ctx, size); err != nil {
 		return state.Result{}, fault.Wrap(err, fault.Unavailable, "overloaded",

@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/slow"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -22,6 +23,9 @@ func permit(op huma.Operation, permission string) huma.Operation {
 	}
 	op.Security = []map[string][]string{{"bearer": {}}, {"administrator": {}}}
 	op.Extensions = map[string]any{"x-csm-permission": permission}
+	if slow.Is(op.Method, op.Path) {
+		op.Extensions["x-csm-slow"] = true
+	}
 	return op
 }
 

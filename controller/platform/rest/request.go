@@ -19,6 +19,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
+	"github.com/cassandra-security-manager/csm/controller/platform/slow"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -156,7 +157,12 @@ func (s *API) bound(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), s.Limits.Timeout)
+
+		ctx, limit := r.Context(), s.Limits.Timeout
+		if slow.Is(r.Method, r.URL.Path) {
+			ctx, limit = context.WithoutCancel(ctx), max(limit, slow.Limit)
+		}
+		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		next.ServeHTTP(w, r.WithContext(ctx))
 	})

@@ -85,7 +85,7 @@ type Deps struct {
 type Limits struct {
 	// Body bounds a request's body, in bytes.
 	Body int64
-	// Timeout limits each request, except watches.
+	// Timeout limits each request, except watches and those of package slow.
 	Timeout time.Duration
 	// PerSecond and Burst limit each caller's request rate. Excess requests get status 429.
 	PerSecond float64

@@ -21,6 +21,7 @@ for (const [path, item] of Object.entries(document.paths)) {
       // Every user of the interface is authenticated, and no role lists that word.
       permission: permission === 'authenticated' ? undefined : permission,
       planned: operation.parameters?.some((p) => /planOnly$/.test(p.name ?? p.$ref)) || undefined,
+      slow: operation['x-csm-slow'],
     }
     lines.push(`/** ${operation.summary} */`, `export const ${id}: Operation<'${id}'> = ${JSON.stringify(value)}`)
   }

@@ -2681,7 +2681,9 @@ type StoreFacts struct {
 	KeptUntil        *timestamppb.Timestamp `protobuf:"bytes,148,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"`
 	KeptAnchorSha256 []byte                 `protobuf:"bytes,149,opt,name=kept_anchor_sha256,json=keptAnchorSha256,proto3" json:"kept_anchor_sha256,omitempty"`
 	// SHA-256 of each root whose peer CA is in the truststore.
-	PeerRoots     [][]byte `protobuf:"bytes,220,rep,name=peer_roots,json=peerRoots,proto3" json:"peer_roots,omitempty"`
+	PeerRoots [][]byte `protobuf:"bytes,220,rep,name=peer_roots,json=peerRoots,proto3" json:"peer_roots,omitempty"`
+	// Absent from agents up to 1.0.0, which also ignore Signing.subject.
+	OtherCa       *OtherCA `protobuf:"bytes,221,opt,name=other_ca,json=otherCa,proto3" json:"other_ca,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2845,6 +2847,13 @@ func (x *StoreFacts) GetKeptAnchorSha256() []byte {
 func (x *StoreFacts) GetPeerRoots() [][]byte {
 	if x != nil {
 		return x.PeerRoots
+	}
+	return nil
+}
+
+func (x *StoreFacts) GetOtherCa() *OtherCA {
+	if x != nil {
+		return x.OtherCa
 	}
 	return nil
 }
@@ -5777,7 +5786,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x04Port\x12*\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x16.csm.agent.v1.PortKindR\x04kind\x12!\n" +
 	"\aaddress\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\aaddress\x12\x12\n" +
-	"\x04port\x18\x03 \x01(\rR\x04port\"\xd9\x06\n" +
+	"\x04port\x18\x03 \x01(\rR\x04port\"\x8c\a\n" +
 	"\n" +
 	"StoreFacts\x12\x1c\n" +
 	"\x05store\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x05store\x121\n" +
@@ -5805,7 +5814,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"kept_until\x18\x94\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tkeptUntil\x125\n" +
 	"\x12kept_anchor_sha256\x18\x95\x01 \x01(\fB\x06\xea\xe0\x18\x02\b R\x10keptAnchorSha256\x12(\n" +
 	"\n" +
-	"peer_roots\x18\xdc\x01 \x03(\fB\b\xea\xe0\x18\x04\b \x10@R\tpeerRoots\"\x87\x03\n" +
+	"peer_roots\x18\xdc\x01 \x03(\fB\b\xea\xe0\x18\x04\b \x10@R\tpeerRoots\x121\n" +
+	"\bother_ca\x18\xdd\x01 \x01(\v2\x15.csm.agent.v1.OtherCAR\aotherCa\"\x87\x03\n" +
 	"\vJoinRequest\x12\x1e\n" +
 	"\x06method\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\x06method\x12$\n" +
 	"\bevidence\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x01R\bevidence\x12\x1a\n" +
@@ -6209,23 +6219,24 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*MigrationFacts)(nil),               // 67: csm.agent.v1.MigrationFacts
 	(*Observation)(nil),                  // 68: csm.agent.v1.Observation
 	(*durationpb.Duration)(nil),          // 69: google.protobuf.Duration
-	(*Controllers)(nil),                  // 70: csm.agent.v1.Controllers
-	(*MigrationTarget)(nil),              // 71: csm.agent.v1.MigrationTarget
-	(*UsageTarget)(nil),                  // 72: csm.agent.v1.UsageTarget
-	(*ProtectionTarget)(nil),             // 73: csm.agent.v1.ProtectionTarget
-	(*Signing)(nil),                      // 74: csm.agent.v1.Signing
-	(*PlaceOrderRequest)(nil),            // 75: csm.agent.v1.PlaceOrderRequest
-	(*ReportSecurityEventsRequest)(nil),  // 76: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 77: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 78: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 79: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 80: csm.agent.v1.GetRingLoginRequest
-	(*PlaceOrderResponse)(nil),           // 81: csm.agent.v1.PlaceOrderResponse
-	(*ReportSecurityEventsResponse)(nil), // 82: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 83: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 84: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 85: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 86: csm.agent.v1.GetRingLoginResponse
+	(*OtherCA)(nil),                      // 70: csm.agent.v1.OtherCA
+	(*Controllers)(nil),                  // 71: csm.agent.v1.Controllers
+	(*MigrationTarget)(nil),              // 72: csm.agent.v1.MigrationTarget
+	(*UsageTarget)(nil),                  // 73: csm.agent.v1.UsageTarget
+	(*ProtectionTarget)(nil),             // 74: csm.agent.v1.ProtectionTarget
+	(*Signing)(nil),                      // 75: csm.agent.v1.Signing
+	(*PlaceOrderRequest)(nil),            // 76: csm.agent.v1.PlaceOrderRequest
+	(*ReportSecurityEventsRequest)(nil),  // 77: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 78: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 79: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 80: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 81: csm.agent.v1.GetRingLoginRequest
+	(*PlaceOrderResponse)(nil),           // 82: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 83: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 84: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 85: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 86: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 87: csm.agent.v1.GetRingLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
@@ -6269,94 +6280,95 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	30,  // 38: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
 	44,  // 39: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
 	65,  // 40: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	9,   // 41: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 42: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
-	33,  // 43: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
-	44,  // 44: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
-	38,  // 45: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
-	39,  // 46: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
-	9,   // 47: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 48: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
-	31,  // 49: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
-	9,   // 50: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 51: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
-	31,  // 52: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
-	41,  // 53: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
-	52,  // 54: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	58,  // 55: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
-	45,  // 56: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	70,  // 57: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	43,  // 58: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	42,  // 59: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	65,  // 60: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	14,  // 61: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
-	71,  // 62: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	72,  // 63: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	73,  // 64: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
-	65,  // 65: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	65,  // 66: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	44,  // 67: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	65,  // 68: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	7,   // 69: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	74,  // 70: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
-	65,  // 71: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	7,   // 72: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	65,  // 73: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	65,  // 74: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	30,  // 75: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	30,  // 76: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	65,  // 77: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	30,  // 78: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,   // 79: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	69,  // 80: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	65,  // 81: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	55,  // 82: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	55,  // 83: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	8,   // 84: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	31,  // 85: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	55,  // 86: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	69,  // 87: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	60,  // 88: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	65,  // 89: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	65,  // 90: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	63,  // 91: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	32,  // 92: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	35,  // 93: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	37,  // 94: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	46,  // 95: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	48,  // 96: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	75,  // 97: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
-	50,  // 98: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	53,  // 99: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	56,  // 100: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	59,  // 101: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	76,  // 102: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	77,  // 103: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	62,  // 104: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	78,  // 105: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	79,  // 106: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	80,  // 107: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	34,  // 108: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	36,  // 109: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	40,  // 110: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	47,  // 111: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	49,  // 112: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	81,  // 113: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
-	51,  // 114: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	54,  // 115: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	57,  // 116: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	61,  // 117: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	82,  // 118: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	83,  // 119: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	64,  // 120: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	84,  // 121: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	85,  // 122: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	86,  // 123: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	108, // [108:124] is the sub-list for method output_type
-	92,  // [92:108] is the sub-list for method input_type
-	92,  // [92:92] is the sub-list for extension type_name
-	92,  // [92:92] is the sub-list for extension extendee
-	0,   // [0:92] is the sub-list for field type_name
+	70,  // 41: csm.agent.v1.StoreFacts.other_ca:type_name -> csm.agent.v1.OtherCA
+	9,   // 42: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 43: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
+	33,  // 44: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
+	44,  // 45: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
+	38,  // 46: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
+	39,  // 47: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
+	9,   // 48: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 49: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
+	31,  // 50: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
+	9,   // 51: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 52: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
+	31,  // 53: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
+	41,  // 54: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
+	52,  // 55: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
+	58,  // 56: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	45,  // 57: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
+	71,  // 58: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	43,  // 59: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	42,  // 60: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	65,  // 61: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	14,  // 62: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
+	72,  // 63: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	73,  // 64: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
+	74,  // 65: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	65,  // 66: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	65,  // 67: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	44,  // 68: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	65,  // 69: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	7,   // 70: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	75,  // 71: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
+	65,  // 72: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	7,   // 73: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	65,  // 74: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	65,  // 75: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	30,  // 76: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	30,  // 77: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	65,  // 78: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	30,  // 79: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 80: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	69,  // 81: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	65,  // 82: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	55,  // 83: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	55,  // 84: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 85: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	31,  // 86: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	55,  // 87: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	69,  // 88: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	60,  // 89: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	65,  // 90: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	65,  // 91: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	63,  // 92: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	32,  // 93: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	35,  // 94: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	37,  // 95: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	46,  // 96: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	48,  // 97: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	76,  // 98: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
+	50,  // 99: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	53,  // 100: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	56,  // 101: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	59,  // 102: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	77,  // 103: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	78,  // 104: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	62,  // 105: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	79,  // 106: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	80,  // 107: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	81,  // 108: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	34,  // 109: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	36,  // 110: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	40,  // 111: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	47,  // 112: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	49,  // 113: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	82,  // 114: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	51,  // 115: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	54,  // 116: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	57,  // 117: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	61,  // 118: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	83,  // 119: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	84,  // 120: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	64,  // 121: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	85,  // 122: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	86,  // 123: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	87,  // 124: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	109, // [109:125] is the sub-list for method output_type
+	93,  // [93:109] is the sub-list for method input_type
+	93,  // [93:93] is the sub-list for extension type_name
+	93,  // [93:93] is the sub-list for extension extendee
+	0,   // [0:93] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }

@@ -42,7 +42,9 @@ type Signing struct {
 	// What the next move installs: leaf first, without the root, DER. It may be the installed certificate.
 	Chain [][]byte `protobuf:"bytes,8,rep,name=chain,proto3" json:"chain,omitempty"`
 	// The store has not left CSM's own CA yet. While chain is empty, it renews there.
-	OwnLeaf       bool `protobuf:"varint,9,opt,name=own_leaf,json=ownLeaf,proto3" json:"own_leaf,omitempty"`
+	OwnLeaf bool `protobuf:"varint,9,opt,name=own_leaf,json=ownLeaf,proto3" json:"own_leaf,omitempty"`
+	// The whole subject of the next request in DER, if it is more than common_name.
+	Subject       []byte `protobuf:"bytes,10,opt,name=subject,proto3" json:"subject,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -140,6 +142,59 @@ func (x *Signing) GetOwnLeaf() bool {
 	return false
 }
 
+func (x *Signing) GetSubject() []byte {
+	if x != nil {
+		return x.Subject
+	}
+	return nil
+}
+
+// OtherCA describes a store that serves only CQL, so that another CA may sign for it.
+type OtherCA struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// SHA-256 of the root of the installed chain. Empty unless another CA has signed it.
+	RootSha256    []byte `protobuf:"bytes,1,opt,name=root_sha256,json=rootSha256,proto3" json:"root_sha256,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OtherCA) Reset() {
+	*x = OtherCA{}
+	mi := &file_agent_v1_order_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OtherCA) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OtherCA) ProtoMessage() {}
+
+func (x *OtherCA) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_order_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OtherCA.ProtoReflect.Descriptor instead.
+func (*OtherCA) Descriptor() ([]byte, []int) {
+	return file_agent_v1_order_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *OtherCA) GetRootSha256() []byte {
+	if x != nil {
+		return x.RootSha256
+	}
+	return nil
+}
+
 // PlaceOrderRequest asks another CA for a certificate.
 type PlaceOrderRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -153,7 +208,7 @@ type PlaceOrderRequest struct {
 
 func (x *PlaceOrderRequest) Reset() {
 	*x = PlaceOrderRequest{}
-	mi := &file_agent_v1_order_proto_msgTypes[1]
+	mi := &file_agent_v1_order_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -165,7 +220,7 @@ func (x *PlaceOrderRequest) String() string {
 func (*PlaceOrderRequest) ProtoMessage() {}
 
 func (x *PlaceOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_order_proto_msgTypes[1]
+	mi := &file_agent_v1_order_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -178,7 +233,7 @@ func (x *PlaceOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceOrderRequest.ProtoReflect.Descriptor instead.
 func (*PlaceOrderRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_order_proto_rawDescGZIP(), []int{1}
+	return file_agent_v1_order_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PlaceOrderRequest) GetStore() string {
@@ -211,7 +266,7 @@ type PlaceOrderResponse struct {
 
 func (x *PlaceOrderResponse) Reset() {
 	*x = PlaceOrderResponse{}
-	mi := &file_agent_v1_order_proto_msgTypes[2]
+	mi := &file_agent_v1_order_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -223,7 +278,7 @@ func (x *PlaceOrderResponse) String() string {
 func (*PlaceOrderResponse) ProtoMessage() {}
 
 func (x *PlaceOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_order_proto_msgTypes[2]
+	mi := &file_agent_v1_order_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -236,14 +291,14 @@ func (x *PlaceOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceOrderResponse.ProtoReflect.Descriptor instead.
 func (*PlaceOrderResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_order_proto_rawDescGZIP(), []int{2}
+	return file_agent_v1_order_proto_rawDescGZIP(), []int{3}
 }
 
 var File_agent_v1_order_proto protoreflect.FileDescriptor
 
 const file_agent_v1_order_proto_rawDesc = "" +
 	"\n" +
-	"\x14agent/v1/order.proto\x12\fcsm.agent.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xdd\x02\n" +
+	"\x14agent/v1/order.proto\x12\fcsm.agent.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\x80\x03\n" +
 	"\aSigning\x12\x1e\n" +
 	"\x06ticket\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06ticket\x125\n" +
 	"\border_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\aorderAt\x12'\n" +
@@ -256,7 +311,12 @@ const file_agent_v1_order_proto_rawDesc = "" +
 	"\x0fopen_key_sha256\x18\a \x01(\fB\x06\xea\xe0\x18\x02\b R\ropenKeySha256\x12 \n" +
 	"\x05chain\x18\b \x03(\fB\n" +
 	"\xea\xe0\x18\x06\b\x80\x80\x01\x10\bR\x05chain\x12\x19\n" +
-	"\bown_leaf\x18\t \x01(\bR\aownLeaf\"m\n" +
+	"\bown_leaf\x18\t \x01(\bR\aownLeaf\x12!\n" +
+	"\asubject\x18\n" +
+	" \x01(\fB\a\xea\xe0\x18\x03\b\x80\x10R\asubject\"2\n" +
+	"\aOtherCA\x12'\n" +
+	"\vroot_sha256\x18\x01 \x01(\fB\x06\xea\xe0\x18\x02\b R\n" +
+	"rootSha256\"m\n" +
 	"\x11PlaceOrderRequest\x12\x1c\n" +
 	"\x05store\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x05store\x12\x1e\n" +
 	"\x06ticket\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06ticket\x12\x1a\n" +
@@ -275,15 +335,16 @@ func file_agent_v1_order_proto_rawDescGZIP() []byte {
 	return file_agent_v1_order_proto_rawDescData
 }
 
-var file_agent_v1_order_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_agent_v1_order_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_agent_v1_order_proto_goTypes = []any{
 	(*Signing)(nil),               // 0: csm.agent.v1.Signing
-	(*PlaceOrderRequest)(nil),     // 1: csm.agent.v1.PlaceOrderRequest
-	(*PlaceOrderResponse)(nil),    // 2: csm.agent.v1.PlaceOrderResponse
-	(*timestamppb.Timestamp)(nil), // 3: google.protobuf.Timestamp
+	(*OtherCA)(nil),               // 1: csm.agent.v1.OtherCA
+	(*PlaceOrderRequest)(nil),     // 2: csm.agent.v1.PlaceOrderRequest
+	(*PlaceOrderResponse)(nil),    // 3: csm.agent.v1.PlaceOrderResponse
+	(*timestamppb.Timestamp)(nil), // 4: google.protobuf.Timestamp
 }
 var file_agent_v1_order_proto_depIdxs = []int32{
-	3, // 0: csm.agent.v1.Signing.order_at:type_name -> google.protobuf.Timestamp
+	4, // 0: csm.agent.v1.Signing.order_at:type_name -> google.protobuf.Timestamp
 	1, // [1:1] is the sub-list for method output_type
 	1, // [1:1] is the sub-list for method input_type
 	1, // [1:1] is the sub-list for extension type_name
@@ -302,7 +363,7 @@ func file_agent_v1_order_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_order_proto_rawDesc), len(file_agent_v1_order_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -29,10 +29,14 @@ type SetSigner struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Authority string                 `protobuf:"bytes,1,opt,name=authority,proto3" json:"authority,omitempty"`
 	// "person", "vault:MOUNT/sign/ROLE" or "command:NAME".
-	Signer        string `protobuf:"bytes,2,opt,name=signer,proto3" json:"signer,omitempty"`
-	AllowWeak     bool   `protobuf:"varint,3,opt,name=allow_weak,json=allowWeak,proto3" json:"allow_weak,omitempty"`
-	DnsOnly       bool   `protobuf:"varint,4,opt,name=dns_only,json=dnsOnly,proto3" json:"dns_only,omitempty"`
-	KeyAlgorithm  string `protobuf:"bytes,5,opt,name=key_algorithm,json=keyAlgorithm,proto3" json:"key_algorithm,omitempty"`
+	Signer       string `protobuf:"bytes,2,opt,name=signer,proto3" json:"signer,omitempty"`
+	AllowWeak    bool   `protobuf:"varint,3,opt,name=allow_weak,json=allowWeak,proto3" json:"allow_weak,omitempty"`
+	DnsOnly      bool   `protobuf:"varint,4,opt,name=dns_only,json=dnsOnly,proto3" json:"dns_only,omitempty"`
+	KeyAlgorithm string `protobuf:"bytes,5,opt,name=key_algorithm,json=keyAlgorithm,proto3" json:"key_algorithm,omitempty"`
+	// What requests hold beside the common name, such as "C=DE,O=Acme".
+	Subject string `protobuf:"bytes,6,opt,name=subject,proto3" json:"subject,omitempty"`
+	// The names that the CA may add to a certificate.
+	AllowNames    []string `protobuf:"bytes,7,rep,name=allow_names,json=allowNames,proto3" json:"allow_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -100,6 +104,20 @@ func (x *SetSigner) GetKeyAlgorithm() string {
 		return x.KeyAlgorithm
 	}
 	return ""
+}
+
+func (x *SetSigner) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *SetSigner) GetAllowNames() []string {
+	if x != nil {
+		return x.AllowNames
+	}
+	return nil
 }
 
 // SetClusterSigner names the authority that signs for a cluster's CQL ports.
@@ -600,14 +618,17 @@ var File_cluster_v1_order_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_order_proto_rawDesc = "" +
 	"\n" +
-	"\x16cluster/v1/order.proto\x12\x0ecsm.cluster.v1\x1a\x17cluster/v1/ledger.proto\x1a\x18options/v1/options.proto\"\xba\x01\n" +
+	"\x16cluster/v1/order.proto\x12\x0ecsm.cluster.v1\x1a\x17cluster/v1/ledger.proto\x1a\x18options/v1/options.proto\"\x89\x02\n" +
 	"\tSetSigner\x12%\n" +
 	"\tauthority\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\tauthority\x12\x1f\n" +
 	"\x06signer\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06signer\x12\x1d\n" +
 	"\n" +
 	"allow_weak\x18\x03 \x01(\bR\tallowWeak\x12\x19\n" +
 	"\bdns_only\x18\x04 \x01(\bR\adnsOnly\x12+\n" +
-	"\rkey_algorithm\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b R\fkeyAlgorithm\"\x9d\x01\n" +
+	"\rkey_algorithm\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b R\fkeyAlgorithm\x12!\n" +
+	"\asubject\x18\x06 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\asubject\x12*\n" +
+	"\vallow_names\x18\a \x03(\tB\t\xea\xe0\x18\x05\b\xfd\x01\x10\x10R\n" +
+	"allowNames\"\x9d\x01\n" +
 	"\x10SetClusterSigner\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12%\n" +
 	"\tauthority\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\tauthority\x12\x1a\n" +

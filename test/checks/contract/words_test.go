@@ -68,7 +68,7 @@ var ownWords = map[string]string{
 	"csm bundle":               "download link",
 	"csm ca":                   "answer ceremony chain create-issuer crl cross-remove cross-sign csr install orders rekey retire set-signer sign",
 	"csm ca orders":            "--retry",
-	"csm ca set-signer":        "--dns-only --signer",
+	"csm ca set-signer":        "--allow-name --dns-only --signer --subject",
 	"csm ca ceremony":          "sign witness",
 	"csm certificate":          "issue issue-batch issue-offline keys policy search take-key template",
 	"csm certificate policy":   "diff",

@@ -145,7 +145,6 @@ func TestARestoreHoldsOpenOrders(t *testing.T) {
 
 	t.Log("== an operator returns the certificate that the CA signed after the backup")
 	s.loseAnAnswer(ca)
-	time.Sleep(15 * time.Second) // three turns of the leader's loop
 	s.prints(0, "ca answer corp "+ca.path("last.pem"), "shop/n1: accepted")
 	s.resume()
 	s.awaitLeaf(ca.certificate("last.pem"))

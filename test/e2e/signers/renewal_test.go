@@ -3,6 +3,7 @@
 package signers_test
 
 import (
+	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -76,9 +77,13 @@ func TestACertificateOfOneDayIsRenewedInTime(t *testing.T) {
 	s.awaitLeaf(ca.certificate("last.pem"))
 
 	t.Log("== the node orders when a third of the day is left, or up to 72 minutes earlier")
-	day.passTo(14 * time.Hour)
-	time.Sleep(15 * time.Second)
-	ca.want("signed", 1)
+	var orders struct {
+		Items []struct{ NextOrderDue time.Time }
+	}
+	must(t, s.Plane.API.Do(s.ctx, http.MethodGet, "/v1/tenants/default/authorities/corp/orders", nil, &orders))
+	if got := time.Until(orders.Items[0].NextOrderDue); got < 14*time.Hour || got > 16*time.Hour {
+		t.Fatalf("got the next order in %s, want it in 14 to 16 hours", got)
+	}
 
 	day.passTo(16 * time.Hour)
 	ca.await("signed", 2)

@@ -155,7 +155,7 @@ func (s *system) renewsThroughVault(v companyVault) {
 }
 
 func (s *system) movesToAPerson(ca opensslCA) {
-	s.prints(0, "ca set-signer desk --signer person --root desk-root.pem")
+	s.prints(0, "ca set-signer desk --signer person --root desk-root.pem --subject C=DE,O=Acme")
 	s.prints(0, "cluster set-cql-ca shop --ca desk --reason test --yes")
 	s.await("ca orders desk -o json", `"open"`, 3)
 	s.await("doctor -o json", `"order:answer"`, 1)
@@ -176,6 +176,9 @@ func (s *system) movesToAPerson(ca opensslCA) {
 	ca.sign("requests/shop_n2.csr", "requests/two.pem", right)
 	s.prints(0, "ca answer desk requests", "shop/n1: accepted", "shop/n2: accepted")
 	s.awaitServing("Desk-Servers")
+	if got := s.served(0).Chain[0].Subject.String(); !strings.HasSuffix(got, ",O=Acme,C=DE") {
+		s.t.Errorf("got the subject %s, want the signer's", got)
+	}
 	s.pythonQueries(filepath.Join(s.Dir, "desk-root.pem"))
 }
 

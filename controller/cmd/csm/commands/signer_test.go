@@ -45,6 +45,7 @@ func newOrderingNode(u user, by string) orderingNode {
 	n := orderingNode{user: u, agent: u.w.Join(u.w.Cluster("prod"), "n1"), root: signertest.NewRoot(u.t, "Company", u.w.Log.Clock.Now())}
 	n.issuing = n.root.Below("Servers", nil)
 	n.agent.Store.Store, n.agent.Store.Ports[0].Kind = "client", agentv1.PortKind_PORT_KIND_CQL
+	n.agent.Store.OtherCa = &agentv1.OtherCA{}
 	n.agent.Report()
 
 	u.file("root.pem", string(certificate.EncodePEM(n.root.Certificate)))
@@ -63,8 +64,8 @@ func (n orderingNode) propose(p state.Proposal) error {
 
 func (n orderingNode) order() (*x509.CertificateRequest, error) {
 	g := n.signing()
-	der, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: g.CommonName}, DNSNames: g.Dns,
-		IPAddresses: []net.IP{net.ParseIP(g.Ips[0])}}, signertest.NewKey(n.t))
+	der, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: g.CommonName}, RawSubject: g.Subject,
+		DNSNames: g.Dns, IPAddresses: []net.IP{net.ParseIP(g.Ips[0])}}, signertest.NewKey(n.t))
 	n.must(err)
 	csr, err := certificate.ParseRequest(der)
 	n.must(err)

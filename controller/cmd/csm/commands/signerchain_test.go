@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -111,6 +112,11 @@ func TestARevokedCAIsReportedUntilNoNodeServesIt(t *testing.T) {
 		t.Fatal("got no order after the revocation of the intermediate")
 	}
 
+	n.run("ca", "answer", "corp", n.file("renewed.pem", string(certificate.EncodePEM(n.root.Certify(n.issuing, func(c *x509.Certificate) {
+		c.NotAfter = n.issuing.Certificate.NotAfter.Add(time.Hour)
+	}).Certificate))))
+	n.wantCondition("cql-ca-revoked", "critical")
+
 	next := n.root.Below("Servers 2", nil)
 	leaf = next.Sign(n.mustOrder(), n.w.Log.Clock.Now(), nil)
 	n.answers(0, "accepted", leaf, next.Certificate)
@@ -123,6 +129,17 @@ func TestARevokedCAIsReportedUntilNoNodeServesIt(t *testing.T) {
 	n.wantText(n.finding("cql-ca-revoked").Next, "csm cluster set-cql-ca prod")
 	n.confirms("cluster set-cql-ca prod --own --reason test")
 	n.wantCondition("cql-ca-revoked", "critical")
+
+	root := signertest.NewRoot(t, "Next", n.w.Log.Clock.Now())
+	n.prints(0, "ca set-signer corp2 --signer person --root "+n.file("next.pem", string(certificate.EncodePEM(root.Certificate))))
+	n.confirms("cluster set-cql-ca prod --ca corp2 --reason test")
+	next = root.Below("Servers 3", nil)
+	leaf = next.Sign(n.mustOrder(), n.w.Log.Clock.Now(), nil)
+	n.prints(0, "ca answer corp2 "+n.file("answer.pem", string(certificate.EncodePEM(leaf, next.Certificate))), "accepted")
+	n.install(leaf)
+	n.wantCondition("cql-ca-revoked", "")
+	n.follow("ca retire")
+	n.wantCondition("authority-revoked", "")
 }
 
 func TestClientsGetNoRevokedRootThatNoNodeServes(t *testing.T) {

@@ -33,6 +33,8 @@ var (
 		Check: health.CheckExpiry, Advice: true, Doc: "A certificate of another CA is revoked in CSM, but CSM could not revoke it at that CA."})
 	cannotServe = health.Define(health.Kind{Type: "cql-ca-unused", Scope: health.Cluster, Severity: health.Warning,
 		Check: health.CheckAgents, Advice: true, Doc: "A cluster names another CA, but the CQL port of a node has no keystore of its own."})
+	cannotOrder = health.Define(health.Kind{Type: "order-impossible", Scope: health.Cluster, Severity: health.Error,
+		Check: health.CheckExpiry, Advice: true, Doc: "A node cannot make the request that the CA of its CQL port wants, so it gets no certificate."})
 	rootTrusted = health.Define(health.Kind{Type: "cql-ca-trusted", Scope: health.Cluster, Severity: health.Warning,
 		Check: health.CheckAgents, Advice: true, Doc: "A node's truststore holds the root of the CA that should only sign for its CQL port."})
 	revokedChain = health.Define(health.Kind{Type: "cql-ca-revoked", Scope: health.Cluster, Severity: health.Error,
@@ -91,6 +93,11 @@ func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
 		out = append(out, cannotServe.On(cluster, "%s cannot sign for %d of %d nodes, such as %s: the CQL port has no keystore of its own",
 			resource.Last(x.Authority), len(x.Unable), len(x.Nodes), resource.Last(x.Unable[0])).
 			Fix("run {}", "csm cluster secure "+id+" --add nodes-only"))
+	}
+	if len(x.Blocked) > 0 {
+		problem, remedy := x.Blocked[0].Explain()
+		out = append(out, cannotOrder.On(cluster, "%d of %d nodes cannot order from %s: %s", len(x.Blocked), len(x.Nodes),
+			resource.Last(x.Authority), problem).Do(remedy))
 	}
 	if len(x.Trusting) > 0 {
 		out = append(out, rootTrusted.On(cluster, "%d of %d nodes, such as %s, accept any client certificate under the root of the CQL ports' CA",

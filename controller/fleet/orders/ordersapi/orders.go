@@ -2,6 +2,7 @@ package ordersapi
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -77,6 +78,9 @@ func (s service) orderRoutes(a *rest.API) {
 			}
 
 			all, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]orders.Order, error) {
+				if err := warnOfBlocked(ctx, q, in.name()); err != nil {
+					return nil, err
+				}
 				return orders.OfAuthority(ctx, q, in.name())
 			})
 			exported := func(o orders.Order) SignerOrder { return orderOf(s.ForExport(ctx, o)) }
@@ -93,6 +97,26 @@ func (s service) orderRoutes(a *rest.API) {
 		}) (*struct{}, error) {
 			return nil, rest.Effect(s.Propose(ctx, in.name(), rest.Actor(ctx), "", &clusterv1.RetrySignerOrders{Authority: in.name()}))
 		})
+}
+
+// warnOfBlocked names, for each cluster of an authority, one node that has no order because it cannot make one.
+func warnOfBlocked(ctx context.Context, q state.Querier, authority string) error {
+	clusters, err := orders.ClustersOf(ctx, q, authority)
+	if err != nil {
+		return fmt.Errorf("read the clusters of %s: %w", authority, err)
+	}
+
+	for _, cluster := range clusters {
+		x, err := orders.ReadStanding(ctx, q, cluster)
+		if err != nil {
+			return err
+		}
+		if len(x.Blocked) > 0 {
+			problem, remedy := x.Blocked[0].Explain()
+			rest.AddWarning(ctx, fmt.Sprintf("%d of %d nodes cannot order: %s; %s", len(x.Blocked), len(x.Nodes), problem, remedy))
+		}
+	}
+	return nil
 }
 
 func (s service) answer(ctx context.Context, in *struct {

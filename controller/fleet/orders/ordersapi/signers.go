@@ -5,7 +5,9 @@ import (
 	"context"
 	"crypto/x509"
 	"net/http"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -41,6 +43,9 @@ type SignerSettings struct {
 	AllowWeak    bool   `json:"allowWeak,omitempty" doc:"accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason"`
 	DNSOnly      bool   `json:"dnsOnly,omitempty" doc:"leave addresses out of the requests"`
 	KeyAlgorithm string `json:"keyAlgorithm,omitempty" enum:"P-384,RSA-4096" doc:"of the nodes' keys; default P-384"`
+	Subject      string `json:"subject,omitempty" maxLength:"1024" example:"C=DE,O=Acme" doc:"what each request holds beside the common name"`
+
+	AllowNames []string `json:"allowNames,omitempty" maxItems:"16" doc:"names that the CA may add, such as www.{name}; needs a reason"`
 }
 
 // SignerChange sets a signer as a whole.
@@ -115,7 +120,8 @@ func (s service) getSigner(ctx context.Context, in *AuthorityPath) (*rest.Body[S
 	if err != nil {
 		return nil, err
 	}
-	return signerOf(in.name(), SignerSettings{settings.Signer, settings.AllowWeak, settings.DNSOnly, settings.KeyAlgorithm}, root), nil
+	return signerOf(in.name(), SignerSettings{Signer: settings.Signer, AllowWeak: settings.AllowWeak, DNSOnly: settings.DNSOnly,
+		KeyAlgorithm: settings.KeyAlgorithm, Subject: settings.Subject, AllowNames: settings.AddedNames}, root), nil
 }
 
 func (s service) pinnedRoot(ctx context.Context, name string) (*x509.Certificate, error) {
@@ -138,7 +144,14 @@ func (s service) setSigner(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, err
 	}
+	if b.Subject, err = s.checkRequests(b); err != nil {
+		return nil, err
+	}
+
 	answer := signerOf(name, b.SignerSettings, chain[len(chain)-1])
+	if before, err := s.Settings(ctx, name); err == nil {
+		warnOfDropped(ctx, before, b.SignerSettings)
+	}
 	if b.DNSOnly {
 		rest.AddWarning(ctx, "most drivers reach the other nodes by address, so their check of host names fails without addresses")
 	}
@@ -150,7 +163,46 @@ func (s service) setSigner(ctx context.Context, in *struct {
 		return nil, err
 	}
 	return answer, s.Propose(ctx, name, rest.Actor(ctx), b.Reason, &clusterv1.SetSigner{Authority: name, Signer: b.Signer,
-		AllowWeak: b.AllowWeak, DnsOnly: b.DNSOnly, KeyAlgorithm: b.KeyAlgorithm})
+		AllowWeak: b.AllowWeak, DnsOnly: b.DNSOnly, KeyAlgorithm: b.KeyAlgorithm, Subject: b.Subject, AllowNames: b.AllowNames})
+}
+
+// checkRequests checks the subject and the added names, and returns the subject as it is stored.
+func (s service) checkRequests(b SignerChange) (string, error) {
+	subject, err := signer.ParseSubject(b.Subject)
+	if err != nil {
+		return "", err
+	}
+	if err := signer.AddedNames(b.AllowNames).Check(); err != nil {
+		return "", err
+	}
+
+	switch {
+	case len(b.AllowNames) > 0 && b.Reason == "":
+		return "", fault.NoReason()
+	case len(subject)+len(b.AllowNames) > 0 && !s.Store.InForce(orders.SchemaRequests):
+		return "", state.NotUpgraded("the controllers cannot give a signer a subject or added names yet")
+	}
+	return subject.String(), nil
+}
+
+// warnOfDropped names the settings that a change leaves out, because a user who adds one flag may expect the others to stay.
+func warnOfDropped(ctx context.Context, before orders.Settings, next SignerSettings) {
+	var dropped []string
+	for flag, isDropped := range map[string]bool{
+		"--allow-weak": before.AllowWeak && !next.AllowWeak,
+		"--dns-only":   before.DNSOnly && !next.DNSOnly,
+		"--algorithm":  before.KeyAlgorithm != next.KeyAlgorithm && next.KeyAlgorithm == string(algorithm.Default),
+		"--subject":    before.Subject != "" && next.Subject == "",
+		"--allow-name": len(before.AddedNames) > 0 && len(next.AllowNames) == 0,
+	} {
+		if isDropped {
+			dropped = append(dropped, flag)
+		}
+	}
+
+	if slices.Sort(dropped); len(dropped) > 0 {
+		rest.AddWarning(ctx, "this change replaces all settings, so the signer no longer has its "+strings.Join(dropped, ", "))
+	}
 }
 
 // checkSigner returns the chain to pin, root last.

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -67,7 +68,7 @@ func ordersView(s *cli.Session, signer api.Signer, all []api.SignerOrder) ui.Vie
 
 	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ORDERED"}, {Name: "NEXT ORDER"},
 		{Name: "NODE EXPIRES"}, {Name: "NAMES"}, {Name: "ORDER", Wide: true}}}
-	notes := []string{"signer: " + signer.Signer}
+	notes := []string{"signer: " + describeSigner(signer)}
 	for _, o := range all {
 		t.Add(resource.Short(o.Node), o.State, s.Ago(o.CreateTime), s.Ago(o.NextOrderDue), s.Ago(o.NodeExpires), cli.NamesCell(o.Names),
 			resource.Last(o.Name))
@@ -76,6 +77,27 @@ func ordersView(s *cli.Session, signer api.Signer, all []api.SignerOrder) ui.Vie
 		}
 	}
 	return ui.View{Table: t, Note: strings.Join(notes, "\n")}
+}
+
+// describeSigner returns the signer with the flags that a change must repeat.
+func describeSigner(s api.Signer) string {
+	words := []string{s.Signer}
+	if s.AllowWeak {
+		words = append(words, "--allow-weak")
+	}
+	if s.DNSOnly {
+		words = append(words, "--dns-only")
+	}
+	if s.KeyAlgorithm != string(algorithm.Default) {
+		words = append(words, "--algorithm", s.KeyAlgorithm)
+	}
+	if s.Subject != "" {
+		words = append(words, "--subject", s.Subject)
+	}
+	for _, name := range s.AllowNames {
+		words = append(words, "--allow-name", name)
+	}
+	return cli.ShellWords(words...)
 }
 
 func writeRequests(dir, ca string, all []api.SignerOrder) (note string, _ error) {

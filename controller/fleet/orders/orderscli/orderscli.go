@@ -23,8 +23,10 @@ func SetSigner(a *cli.App) *cobra.Command {
 	var roots []string
 	c := &cobra.Command{Use: "set-signer CA", Short: "Pin the root of your own CA, and say how it signs for CQL ports", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
-		Long:              "CSM gets no key of this CA, and no node trusts its root. The command replaces all settings; the root never changes.",
+		Long: "CSM gets no key of this CA, and no node trusts its root. The command replaces all settings; the root never changes.\n" +
+			"If the subject, the kind of key or the names change, nodes replace their open orders.",
 		Example: "  csm ca set-signer corp --root root.pem --signer vault:pki/sign/cassandra\n" +
+			"  csm ca set-signer corp --signer person --subject 'C=DE,O=Acme' --algorithm RSA-4096\n" +
 			"  csm ca set-signer corp --signer person --allow-weak --reason 'the company root has RSA-2048'"}
 
 	f := c.Flags()
@@ -33,6 +35,8 @@ func SetSigner(a *cli.App) *cobra.Command {
 	f.BoolVar(&body.AllowWeak, "allow-weak", false, "with --reason: accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain")
 	f.BoolVar(&body.DNSOnly, "dns-only", false, "leave addresses out of the requests")
 	f.StringVar(&body.KeyAlgorithm, "algorithm", "", "keys of the nodes: P-384 (default) or RSA-4096")
+	f.StringVar(&body.Subject, "subject", "", "what each request holds beside the node's common name, such as 'C=DE,O=Acme'")
+	f.StringArrayVar(&body.AllowNames, "allow-name", nil, "with --reason: a name that the CA may add, such as 'www.{name}'; repeat for each")
 	_ = c.MarkFlagRequired("signer")
 
 	return a.Run(c, func(s *cli.Session, args []string) (err error) {

@@ -315,7 +315,7 @@ func (s *api) createAuthority(base string, tags []string) {
 			}
 			for _, region := range in.Body.Regions {
 				if _, err := s.Authorities.CreateIssuer(ctx, name, region, rest.Actor(ctx)); err != nil {
-					return nil, err
+					return nil, errOnlyRoot(err, in.Tenant, in.Body.ID, region)
 				}
 			}
 			a, err := s.authority(ctx, name)
@@ -325,6 +325,13 @@ func (s *api) createAuthority(base string, tags []string) {
 			}
 			return &rest.One[Authority]{ETag: a.ETag, Body: a}, err
 		})
+}
+
+// errOnlyRoot says how to finish an authority whose root exists, because repeating the request would be refused.
+func errOnlyRoot(cause error, tenant, id, region string) error {
+	f := fault.From(cause)
+	return fault.New(f.Code, f.Reason, "%s has its root, but no issuing CA in %s: %s", id, region, f.Message).
+		Do("correct that, then run `csm ca create-issuer %s -T %s --region %s` for this and each later region", id, tenant, region)
 }
 
 func (s *api) issuers(base string, tags []string) {

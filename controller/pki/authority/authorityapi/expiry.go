@@ -78,9 +78,12 @@ func expiryConditions(ends []revocation.End, uses endingUses, now time.Time) (ou
 		}
 
 		c := health.AuthorityExpires.On(e.Issuer, "%s", expiryMessage(e, uses[e.Authority], now)).As(severity)
-		if e.Authority != authority.SystemName && (e.Kind == authority.Root || !hasRoot) {
+		switch {
+		case e.Pinned:
+			out = append(out, c.Do(authority.PinnedReplacementRemedy(e.Authority)))
+		case e.Authority != authority.SystemName && (e.Kind == authority.Root || !hasRoot):
 			out = append(out, c.Do(authority.ReplacementRemedy(e.Authority)))
-		} else {
+		default:
 			out = append(out, c.Run(renewalCommand(e)))
 		}
 	}

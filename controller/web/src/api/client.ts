@@ -18,8 +18,9 @@ type Arguments<Id extends OperationId> = IfBodyRequired<
   [name?: string, options?: CallOptions<Id>]
 >
 
-// The controller gives up after 30 s.
-const timeout = 40_000
+// The controller gives up after 30 s, or after 70 minutes for a slow operation.
+const usualTimeout = 40_000
+const slowTimeout = 71 * 60_000
 
 /** Receives an event whenever a response says that the session has ended or changed. */
 export const sessionChanges = new EventTarget()
@@ -65,7 +66,8 @@ export async function download<Id extends OperationId>(operation: Operation<Id>,
 }
 
 async function send<Id extends OperationId>(operation: Operation, name: string, options: CallOptions<Id>) {
-  const request = () => fetchOnce(operation.method, urlOf(operation, name, options.query), options)
+  const timeout = operation.slow ? slowTimeout : usualTimeout
+  const request = () => fetchOnce(operation.method, urlOf(operation, name, options.query), options, timeout)
   let response = await request()
   noteRestored(response)
   if (response.ok) return response
@@ -96,6 +98,7 @@ async function fetchOnce(
   method: string,
   url: string,
   options: Omit<CallOptions<OperationId>, 'body'> & { body?: unknown },
+  timeout = usualTimeout,
 ) {
   const { body, headers, signal } = options
   const deadline = AbortSignal.timeout(timeout)

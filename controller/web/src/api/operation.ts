@@ -11,6 +11,8 @@ export interface Operation<Id extends OperationId = OperationId> {
   permission?: string
   /** The controller computes a plan for it, which the user confirms. */
   planned?: boolean
+  /** It waits for an HSM or another CA, and may take minutes. */
+  slow?: boolean
   /** Never set. It carries the operation's types. */
   id?: Id
 }

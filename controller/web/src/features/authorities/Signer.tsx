@@ -4,7 +4,7 @@ import { Download, Upload } from 'lucide-react'
 import { api, type Schemas, useList, useRead } from '@/api'
 import { label } from '@/text/format'
 import { ancestor, lastId, shortName } from '@/text/names'
-import { onlyCertificates, publicParts } from '@/text/pem'
+import { onlyCertificates } from '@/text/pem'
 import { Action, optionalReasonField, reasonField } from '@/ui/Action'
 import { DataTable } from '@/ui/DataTable'
 import { saveFile } from '@/ui/download'
@@ -16,11 +16,14 @@ import { Note, Section } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
 import { useClusterIds } from '@/ui/pick'
 import { Time } from '@/ui/Time'
+import { certificatesOfAnswer, maxAnswerBytes, unreadableZip } from './answers'
 
 type Signer = Schemas['Signer']
 type Order = Schemas['SignerOrder']
 
 const clusterField: Field = { key: 'cluster', label: 'Cluster', pick: useClusterIds, required: true }
+
+const splitNames = (text = '') => text.split(/[\s,]+/).filter(Boolean)
 
 /** Pins a new root if signer is missing, and otherwise changes that signer. */
 export function SetSigner({ tenant, signer }: { tenant: string; signer?: Signer }) {
@@ -63,6 +66,20 @@ export function SetSigner({ tenant, signer }: { tenant: string; signer?: Signer 
           half: true,
         },
         {
+          key: 'subject',
+          label: 'Subject',
+          description: 'What each request holds beside the node’s common name',
+          placeholder: 'C=DE,O=Acme',
+          initial: signer?.subject,
+        },
+        {
+          key: 'added',
+          label: 'Names that the CA may add',
+          description: 'Separated by spaces. {name} is each DNS name of the node. They need a reason',
+          placeholder: 'www.{name}',
+          initial: signer?.allowNames?.join(' '),
+        },
+        {
           key: 'chain',
           label: 'Weak chains',
           choices: { refuse: 'Refuse them', weak: 'Accept SHA-256, P-256 and RSA-2048' },
@@ -70,9 +87,11 @@ export function SetSigner({ tenant, signer }: { tenant: string; signer?: Signer 
         },
         optionalReasonField,
       ]}
-      body={({ root, signer = '', names, algorithm, chain, reason }) => ({
+      body={({ root, signer = '', names, algorithm, subject, added, chain, reason }) => ({
         signer,
         reason,
+        subject,
+        allowNames: splitNames(added),
         root: root ? onlyCertificates(root) : undefined,
         dnsOnly: names === 'dns',
         allowWeak: chain === 'weak',
@@ -86,6 +105,8 @@ export function SetSigner({ tenant, signer }: { tenant: string; signer?: Signer 
         ['--root', !signer && 'root.pem'],
         ['--dns-only', values.names === 'dns'],
         ['--algorithm', values.algorithm],
+        ['--subject', values.subject],
+        ...splitNames(values.added).map((name): [string, string] => ['--allow-name', name]),
         ['--allow-weak', values.chain === 'weak'],
         ['--reason', values.reason],
       ]}
@@ -216,11 +237,11 @@ const filesField: Field = {
       multiple
       required
       label="Certificates"
-      description="Any number of files, in any order: PEM, DER or PKCS#7, with or without the chain"
+      description="Any number of files, in any order: PEM, DER, PKCS#7 or zip, with or without the chain"
       placeholder="Choose files"
       onChange={async (files) => {
-        const contents = await Promise.all(files.map((file) => file.slice(0, 1 << 20).arrayBuffer()))
-        onChange(contents.map((content) => publicParts(new Uint8Array(content))).join(''))
+        const contents = await Promise.all(files.map((file) => file.slice(0, maxAnswerBytes).arrayBuffer()))
+        onChange(contents.map((content) => certificatesOfAnswer(new Uint8Array(content))).join(''))
       }}
     />
   ),
@@ -261,6 +282,9 @@ function Orders({ authority, orders }: { authority: string; orders: Order[] }) {
             description="CSM finds each order by its key, and checks the certificate before a node gets it."
             fields={[filesField]}
             body={({ certificates }) => {
+              if (certificates?.includes(unreadableZip)) {
+                throw new Error('a zip is damaged, encrypted or over 8 MiB; use csm ca answer')
+              }
               if (!certificates) throw new Error('the files hold no certificate')
               return { certificates }
             }}
