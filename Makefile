@@ -22,7 +22,7 @@ BUILD   := $(LESS_GC) $(GO) build -ldflags "$(LDFLAGS)"
 COMPILE := env GO_LDFLAGS="$(LDFLAGS)" test/compile.sh
 BIN     := build/bin
 PROGRAMS = ./controller/cmd/csm-controller ./controller/cmd/csm ./agent/cmd/csm-agent
-# The newest Go Cryptographic Module that has a FIPS 140-3 certificate, as the toolchain knows it (docs/guides/fips.md).
+# The newest Go Cryptographic Module that has a FIPS 140-3 certificate, as the toolchain knows it (docs/guides/postquantum.md).
 ifeq ($(FIPS),1)
 export GOFIPS140 := certified
 endif

@@ -39,7 +39,7 @@ func (r *reader) guardrails(top *snakeyaml.Mapping) {
 
 	for _, list := range lists {
 		r.add(Finding{Code: "guardrails", Severity: Info, Message: "these guardrails apply to each login that is no superuser: " + list,
-			Remedy: "see docs/guides/guardrails.md"})
+			Remedy: "see docs/guides/secure.md#guardrails-and-permissions"})
 	}
 }
 

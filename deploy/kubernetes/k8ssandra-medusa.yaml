@@ -1,4 +1,4 @@
-# A merge patch for a K8ssandraCluster with Medusa. See docs/guides/kubernetes-reference.md.
+# A merge patch for a K8ssandraCluster with Medusa. See docs/reference/kubernetes.md.
 spec:
   medusa:
     # Despite their names, K8ssandra passes these to Medusa as the CA, the certificate and the key. It needs all three.

@@ -1,4 +1,4 @@
-# A merge patch for a K8ssandraCluster with Reaper. See docs/guides/kubernetes-reference.md.
+# A merge patch for a K8ssandraCluster with Reaper. See docs/reference/kubernetes.md.
 # Reaper then uses neither CQL nor JMX: it keeps its schedules on a volume, and repairs through the management API.
 spec:
   reaper:

@@ -1,4 +1,4 @@
-// Command csm-operator reconciles the CSM custom resources of one Kubernetes namespace. docs/guides/kubernetes-reference.md
+// Command csm-operator reconciles the CSM custom resources of one Kubernetes namespace. docs/reference/kubernetes.md
 // describes them.
 package main
 

@@ -143,7 +143,7 @@ func (d *draft) warnOfRetirement(a *advice) {
 
 func (d *draft) warnOfLostSuperuser(a *advice) {
 	if d.warnOfFindings("guardrails", a) {
-		a.warn("clients stop being superusers, so these guardrails begin to refuse their statements; see docs/guides/guardrails.md")
+		a.warn("clients stop being superusers, so these guardrails begin to refuse their statements; see docs/guides/secure.md#guardrails-and-permissions")
 	}
 	d.noteLostRights(a)
 }

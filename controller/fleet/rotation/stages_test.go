@@ -189,7 +189,7 @@ func TestAnEmergencyEndsWithoutASweepOnlyIfCSMCannotOrMayNotSweep(t *testing.T) 
 	}
 }
 
-// docs/guides/rotation.md quotes these times.
+// README.md quotes these times.
 func TestThePlanEstimatesTheRedialsAndTheSweep(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes, datacenters, racks, width int

@@ -85,7 +85,7 @@ func (c *Catalog) crossCertificates(ctx context.Context, _ Kind) (out []Expiring
 			first := slices.MinFunc(x.Chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 			out = append(out, ExpiringItem{Resource: x.Name, start: first.NotBefore, ExpireTime: first.NotAfter, RenewedBy: ByPerson,
 				Label:  fmt.Sprintf("cross-certificate of %s by %s", resource.Last(name), x.Chain[0].Issuer),
-				Remedy: "have that CA sign a new one (docs/guides/roots.md), then remove this one with `csm ca cross-remove`"})
+				Remedy: "have that CA sign a new one (docs/guides/company-ca.md), then remove this one with `csm ca cross-remove`"})
 		}
 	}
 	return out, err

@@ -50,7 +50,7 @@ func (c Config) explain(err error) error {
 			Do("have a superuser run the output of `csm system ledger schema`, and check ledger.password if it is set")
 	case gocql.ErrCodeInvalid, gocql.ErrCodeSyntax, gocql.ErrCodeConfig:
 		return fault.Wrap(err, fault.Unavailable, SchemaDiffers, "the ledger's ring refused a statement on the keyspace %s", c.Keyspace).
-			Do("compare the keyspace with `csm system ledger schema`; for a guardrail, see docs/guides/guardrails.md")
+			Do("compare the keyspace with `csm system ledger schema`; for a guardrail, see docs/guides/secure.md#guardrails-and-permissions")
 	}
 	return fault.Wrap(err, fault.Unavailable, Unreachable, "the ledger's ring cannot serve LOCAL_QUORUM in %s", c.Datacenter).
 		Do("start the nodes that are down; see `nodetool status`")

@@ -16,7 +16,7 @@ import (
 // Config is the section backup of controller.yaml. It says where backups go and when.
 type Config struct {
 	// Folder for backups, `file:///var/backups/csm`: shared by all controllers, or local and copied elsewhere. Or a bucket,
-	// `s3://BUCKET/PREFIX` ([s3.md](../guides/s3.md)). Without it, `csm backup settings` decides.
+	// `s3://BUCKET/PREFIX` ([backup.md](../guides/backup.md#back-up-to-s3)). Without it, `csm backup settings` decides.
 	To string `yaml:"to"`
 	// Folders and buckets from which an administrator can choose, in the web interface or with `csm backup settings`.
 	Destinations []string `yaml:"destinations"`

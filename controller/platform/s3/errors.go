@@ -62,7 +62,7 @@ func (b *Bucket) explain(err error, action, name string) error {
 	case answer.StatusCode == http.StatusForbidden:
 		return fault.New(fault.Unavailable, "s3-denied", "%s: the store denies access (%.64s): %.500q", failed, code,
 			b.withoutCredentials(answer.Message)).
-			Do("give the credentials the permissions that docs/guides/s3.md lists; " +
+			Do("give the credentials the permissions that docs/guides/backup.md lists; " +
 				"if the bucket's policy requires encryption, set s3.encryption")
 	case answer.StatusCode >= http.StatusInternalServerError || answer.StatusCode == http.StatusTooManyRequests:
 		return fault.New(fault.Unavailable, "s3-unavailable", "%s: the store answers %d %s", failed, answer.StatusCode,

@@ -62,7 +62,7 @@ type Config struct {
 	TrustedProxies proxies.Config `yaml:"trusted_proxies"`
 	// The certificate that browsers and other clients without a pin get on the API port ([api-port.md](../guides/api-port.md)).
 	APITLS apitls.Config `yaml:"api_tls"`
-	// Gateways that run inside this controller ([gateway.md](../guides/gateway.md)).
+	// Gateways that run inside this controller ([applications.md](../guides/applications.md#run-a-gateway-in-production)).
 	Gateways []gateway.Config `yaml:"gateways"`
 	// Listen address of Prometheus metrics. Empty: no metrics.
 	Metrics string `yaml:"metrics"`
@@ -81,22 +81,22 @@ type Config struct {
 	CARenewal bool `yaml:"ca_renewal"`
 	// Passwords, sessions and second factors ([logins.md](../guides/logins.md)). Use the same values on all controllers.
 	Login login.Config `yaml:"login"`
-	// LDAP directories and Active Directory domains whose users can log in ([directories.md](../guides/directories.md)).
+	// LDAP directories and Active Directory domains whose users can log in ([logins.md](../guides/logins.md#ldap)).
 	LDAP []ldap.Config `yaml:"ldap"`
 	// OpenID Connect providers whose users can log in.
 	OIDC []oidc.Config `yaml:"oidc"`
-	// Where certificates and audit events are stored ([ledger.md](../guides/ledger.md)).
+	// Where certificates and audit events are stored ([sizing.md](../guides/sizing.md#move-the-ledger-to-cassandra)).
 	Ledger keyspace.Config `yaml:"ledger"`
 	// Backups that this controller writes.
 	Backup backup.Config `yaml:"backup"`
-	// A further copy of the archive, in a bucket ([s3.md](../guides/s3.md)).
+	// A further copy of the archive, in a bucket ([backup.md](../guides/backup.md#back-up-to-s3)).
 	Archive archivebucket.Config `yaml:"archive"`
 	// The S3-compatible store that holds the buckets of `backup` and `archive`.
 	S3 s3.Config `yaml:"s3"`
 	// `true`: grave changes, such as a freeze or a shred, need the hash of their plan from every client, not only from `csm`
-	// ([approvals.md](../guides/approvals.md)).
+	// ([access.md](../guides/access.md#approvals)).
 	RequirePlan bool `yaml:"require_plan"`
-	// Nodes that are reached over SSH ([push.md](../guides/push.md)).
+	// Nodes that are reached over SSH ([agent.md](../guides/agent.md#run-the-agent-over-ssh)).
 	Push push.Config `yaml:"push"`
 	// How tenants are created.
 	Tenants tenant.Config `yaml:"tenants"`
@@ -108,7 +108,7 @@ type Config struct {
 	HSM hsm.Config `yaml:"hsm"`
 	// HashiCorp Vault or OpenBao.
 	Vault vault.Config `yaml:"vault"`
-	// A copy of the audit log as JSON lines ([channels.md](../guides/channels.md#a-file-or-stdout)).
+	// A copy of the audit log as JSON lines ([notifications.md](../guides/notifications.md#a-file-or-stdout)).
 	AuditLog logfile.Config `yaml:"audit_log"`
 	// OpenTelemetry traces ([monitoring.md](../guides/monitoring.md#tracing)).
 	Tracing otlp.Config `yaml:"tracing"`

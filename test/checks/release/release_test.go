@@ -26,7 +26,7 @@ func TestChartsAndSDKsHaveTheVersionOfTheRelease(t *testing.T) {
 	firstVersion := regexp.MustCompile(`(?:\bversion|csm-sdk)\W+(\d+\.\d+\.\d+)`)
 	for _, path := range []string{"deploy/helm/csm/Chart.yaml", "deploy/helm/csm-operator/Chart.yaml", "deploy/sdk/java/pom.xml",
 		"deploy/sdk/python/pyproject.toml", "deploy/sdk/typescript/package.json", "deploy/sdk/typescript/package-lock.json",
-		"docs/guides/sdks.md"} {
+		"docs/guides/rest.md"} {
 		if m := firstVersion.FindSubmatch(read(t, path)); m == nil || string(m[1]) != version {
 			t.Errorf("%s: set the version to %s", path, version)
 		}

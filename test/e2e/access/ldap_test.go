@@ -25,7 +25,7 @@ func (s *system) logIn(t *testing.T, name, password string) *session {
 
 // followLDAP runs the page's commands for alice, who is in dbas and through it in it.
 func (s *system) followLDAP(t *testing.T) {
-	blocks := manual.Read(t, "guides/directories.md").Section(t, "LDAP").Blocks("sh")
+	blocks := manual.Read(t, "guides/logins.md").Section(t, "LDAP").Blocks("sh")
 	wantText(t, s.admin.Follow(t, blocks[0]), "user:corp/alice", "group:corp/dbas", "group:corp/it")
 	s.admin.Follow(t, blocks[1])
 	alice := s.user(t, typed)
@@ -50,7 +50,7 @@ func TestLDAP(t *testing.T) {
 	maps.Copy(s.admin.Words, map[string]string{"ldaps://ldap1.example.net": ldap.URL,
 		"ldap://ldap2.example.net": ldap.StartTLSURL,
 		"/etc/csm/ldap-ca.pem":     ldap.CA, "/etc/csm/ldap.password": ldap.PasswordFile})
-	s.start(t, manual.Read(t, "guides/directories.md").Section(t, "LDAP").Blocks("yaml")[0].Text)
+	s.start(t, manual.Read(t, "guides/logins.md").Section(t, "LDAP").Blocks("yaml")[0].Text)
 	s.followLDAP(t)
 
 	t.Run("a user with a difficult name in 2,000 groups", func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestActiveDirectory(t *testing.T) {
 	maps.Copy(s.admin.Words, map[string]string{"ldaps://dc1.corp.example.net": samba.URL,
 		"ldaps://dc2.corp.example.net": samba.StartTLSURL,
 		"/etc/csm/ldap-ca.pem":         samba.CA, "/etc/csm/ldap.password": samba.PasswordFile})
-	s.start(t, manual.Read(t, "guides/directories.md").Section(t, "Active Directory").Blocks("yaml")[0].Text)
+	s.start(t, manual.Read(t, "guides/logins.md").Section(t, "Active Directory").Blocks("yaml")[0].Text)
 	s.followLDAP(t)
 	x := s.logIn(t, "Alice@"+directory.Realm, password)
 	x.wantRole(t, true)

@@ -47,7 +47,7 @@ func (s *system) open(t *testing.T, address string, cookies []*http.Cookie) (*ht
 }
 
 func followOIDC(t *testing.T, start func(testing.TB, ...string) *directory.Provider) {
-	s, page := newSystem(t), manual.Read(t, "guides/directories.md").Section(t, "OpenID Connect")
+	s, page := newSystem(t), manual.Read(t, "guides/logins.md").Section(t, "OpenID Connect")
 	provider := start(t, s.url(1)+"/v1/auth/oidc/sso/callback")
 	provider.SetUser("jürgen", "sre", "O'Brien's team")
 	maps.Copy(s.admin.Words, map[string]string{"https://sso.example.net/realms/staff": provider.Issuer,

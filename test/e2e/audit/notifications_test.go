@@ -193,7 +193,7 @@ func TestNotificationsArriveAsTheGuideSays(t *testing.T) {
 	}
 	s := startNotifySite(t)
 	checkNetty := s.startNetty()
-	for _, block := range manual.Read(t, "guides/channels.md").Blocks("sh") {
+	for _, block := range manual.Read(t, "guides/notifications.md").Section(t, "Channels").Blocks("sh") {
 		if text := s.shell.Fill(block.Text); strings.Contains(text, ".example.net") {
 			t.Fatalf("this block names a server that the test does not run:\n%s", text)
 		}

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package buckets_test follows docs/guides/s3.md with real programs and SeaweedFS.
+// Package buckets_test follows docs/guides/backup.md with real programs and SeaweedFS.
 package buckets_test
 
 import (
@@ -40,7 +40,7 @@ type system struct {
 
 func start(t *testing.T, objectLock bool) *system {
 	t.Helper()
-	s := &system{t: t, guide: manual.Read(t, "guides/s3.md"), store: seaweedfs.Start(t)}
+	s := &system{t: t, guide: manual.Read(t, "guides/backup.md"), store: seaweedfs.Start(t)}
 	s.proxy = s.store.Proxy(t)
 	s.shell = manual.Shell{Dir: t.TempDir(), Bin: programs.Dir(t), Words: map[string]string{
 		"https://s3.example.net:9000": s.proxy.Config.Endpoint, "/etc/csm/s3-ca.pem": s.proxy.Config.CA,
@@ -50,7 +50,7 @@ func start(t *testing.T, objectLock bool) *system {
 	must(t, err)
 	t.Cleanup(hosts.Release)
 	s.Plane, err = controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: s.shell.Bin, Host: hosts.Host,
-		Regions: []string{"eu-west"}, Root: "lab", Extra: s.shell.Fill(s.guide.Section(t, "Set it up").Blocks("yaml")[0].Text)})
+		Regions: []string{"eu-west"}, Root: "lab", Extra: s.shell.Fill(s.guide.Section(t, "Back up to S3").Blocks("yaml")[0].Text)})
 	if s.Plane != nil {
 		t.Cleanup(func() {
 			if s.Stop(); t.Failed() {
@@ -111,7 +111,7 @@ func TestASystemComesBackFromALockedBucket(t *testing.T) {
 	certificate := s.recordExpiredCertificate("old.example.net")
 	s.run("csm audit retention run --older-than 1s --wait")
 	s.run("csm-controller config check")
-	s.run(s.guide.Section(t, "Set it up").Blocks("sh")[0].Text, "LOCKED", "(governance)", "locked for 365d", "1 (")
+	s.run(s.guide.Section(t, "Back up to S3").Blocks("sh")[0].Text, "LOCKED", "(governance)", "locked for 365d", "1 (")
 	s.run("csm audit retention update --keep-audit 30d --dry-run", "object lock (compliance)")
 
 	t.Log("the controller is lost, and an intruder deletes what the bucket shows")
@@ -127,7 +127,7 @@ func TestASystemComesBackFromALockedBucket(t *testing.T) {
 	}
 
 	s.shell.Words["s3://acme-csm/prod/SYSTEM/backups/ID.csmbackup"] = location
-	if out := s.run(s.guide.Section(t, "Restore").Blocks("sh")[0].Text, location, "archive in"); strings.Contains(out, "missing") {
+	if out := s.run(s.guide.Section(t, "Restore from S3").Blocks("sh")[0].Text, location, "archive in"); strings.Contains(out, "missing") {
 		t.Error("the restore lacks segments")
 	}
 	if restored, _ := filepath.Glob(filepath.Join(c.Data(), "archive", "*.segment")); len(restored) != len(segments) {

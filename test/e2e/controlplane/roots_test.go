@@ -37,20 +37,20 @@ func (c corporate) run(script string) string {
 	return c.Run(c.t, script)
 }
 
-// documented is the block of docs/guides/roots.md that signs and installs.
+// documented is the block of docs/guides/company-ca.md that signs and installs.
 func documented(t *testing.T) string {
 	t.Helper()
-	for _, b := range manual.Read(t, "guides/roots.md").Blocks("") {
+	for _, b := range manual.Read(t, "guides/company-ca.md").Blocks("") {
 		if strings.Contains(b.Text, "openssl x509 -req") {
 			return b.Text
 		}
 	}
-	t.Fatal("docs/guides/roots.md shows no openssl")
+	t.Fatal("docs/guides/company-ca.md shows no openssl")
 	return ""
 }
 
-// TestARootElsewhereSignsOurIssuer: init under a root that is not ours, by the commands of docs/guides/roots.md, to a store that an agent
-// wrote and that openssl verifies against the root alone.
+// TestARootElsewhereSignsOurIssuer: init under a root that is not ours, by the commands of docs/guides/company-ca.md,
+// to a store that an agent wrote and that openssl verifies against the root alone.
 func TestARootElsewhereSignsOurIssuer(t *testing.T) {
 	t.Parallel()
 	for root, request := range map[string]string{

@@ -124,7 +124,7 @@ func TestClientsOfAnOrdinaryCompanyRootConnect(t *testing.T) {
 	c.shell("csm ca create next --region eu; for ca in root next; do csm ca chain $ca --anchors > $ca.pem; done")
 	c.expect("root", "company.pem", false)
 
-	setup := manual.Read(t, "guides/company-ca.md").Section(t, "Set it up").Blocks("sh")[0].Text
+	setup := manual.Read(t, "guides/company-ca.md").Section(t, "Cross-sign CSM's root").Blocks("sh")[0].Text
 	c.shell(setup)
 	c.carryOut("rollout plan --bake 0s", "rollout start --bake 0s")
 	c.expect("root", "company.pem", true)

@@ -15,7 +15,7 @@ func TestTheForecastsGuide(t *testing.T) {
 	t.Parallel()
 	shell := startSimulatedRing(t)
 	var out string
-	for _, block := range manual.Read(t, "guides/forecasts.md").Blocks("sh") {
+	for _, block := range manual.Read(t, "guides/operations.md").Section(t, "Forecasts").Blocks("sh") {
 		out += shell.Follow(t, block)
 	}
 	t.Log(out)

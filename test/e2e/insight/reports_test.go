@@ -10,7 +10,7 @@ import (
 
 func TestTheReportsGuide(t *testing.T) {
 	tier.Full(t)
-	const page = "guides/reports.md"
+	const page = "guides/compliance.md"
 	l := sharedLab(t)
 	l.prints(t, `openssl req -x509 -utf8 -newkey rsa:2048 -nodes -keyout odd.key -days 9 -subj '/CN==<b>数据库' -out odd.pem
 		csm certificate import odd.pem && csm compliance assess`, 0)

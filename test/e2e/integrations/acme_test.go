@@ -28,7 +28,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
-// acmeSystem is two controllers that serve their API with a certificate of the CA "root", as docs/guides/acme.md says.
+// acmeSystem is two controllers that serve their API with a certificate of the CA "root", as docs/guides/certificates.md says.
 type acmeSystem struct {
 	*controllers.Plane
 	resolver string

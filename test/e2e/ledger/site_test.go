@@ -297,7 +297,7 @@ func (s *site) awaitConnected() {
 }
 
 func (s *site) blocks(section string) []manual.Block {
-	return manual.Read(s.t, "guides/ledger.md").Section(s.t, section).Blocks("sh")
+	return manual.Read(s.t, "guides/sizing.md").Section(s.t, section).Blocks("sh")
 }
 
 func (s *site) follow(section string, words ...string) {

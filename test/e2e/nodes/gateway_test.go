@@ -51,7 +51,7 @@ type gatewayStory struct {
 	client                *tls.Config
 }
 
-// TestAGatewayFollowsARealRing follows docs/guides/gateway.md with the Python driver.
+// TestAGatewayFollowsARealRing follows docs/guides/applications.md with the Python driver.
 func TestAGatewayFollowsARealRing(t *testing.T) {
 	tier.Full(t)
 	python := filepath.Join(thirdparty.Python(t, "cassandra-driver==3.30.1"), "bin", "python")

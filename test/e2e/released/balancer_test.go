@@ -25,17 +25,17 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
-// balance starts HAProxy with the configuration of docs/guides/upgrading.md, at an address beside those of the controllers.
+// balance starts HAProxy with the configuration of docs/guides/api-port.md, at an address beside those of the controllers.
 func balance(t *testing.T, hosts *process.Range, at int) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "docs", "guides/upgrading.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs", "guides/api-port.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, block, found := strings.Cut(string(text), "```haproxy\n")
 	config, _, ended := strings.Cut(block, "```")
 	if !found || !ended {
-		t.Fatal("docs/guides/upgrading.md has no configuration of HAProxy")
+		t.Fatal("docs/guides/api-port.md has no configuration of HAProxy")
 	}
 	config = strings.ReplaceAll(config, "bind :", "bind "+hosts.Host(at).String()+":")
 	config = regexp.MustCompile(`csm(\d)\.example\.net`).ReplaceAllStringFunc(config, func(name string) string {

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package rsyslog runs a real rsyslog for tests, with the configuration that docs/guides/channels.md shows.
+// Package rsyslog runs a real rsyslog for tests, with the configuration that docs/guides/notifications.md shows.
 package rsyslog
 
 import (
@@ -35,7 +35,7 @@ func Start(t testing.TB, certs string) *Server {
 	s := &Server{Address: fmt.Sprint("127.0.0.1:", number), dir: t.TempDir()}
 	conf := strings.NewReplacer("/etc/rsyslog.d", certs, "/var/log", s.dir,
 		`port="6514"`, fmt.Sprintf(`address="127.0.0.1" port="%d"`, number),
-	).Replace(manual.Read(t, "guides/channels.md").Blocks("conf")[0].Text)
+	).Replace(manual.Read(t, "guides/notifications.md").Blocks("conf")[0].Text)
 	if err := os.WriteFile(filepath.Join(s.dir, "rsyslog.conf"), []byte(conf), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func must(t *testing.T, err error) {
 }
 
 func readGuide(t *testing.T) manual.Page {
-	return manual.Read(t, "guides/kubernetes.md") + manual.Read(t, "guides/kubernetes-reference.md")
+	return manual.Read(t, "guides/kubernetes.md") + manual.Read(t, "reference/kubernetes.md")
 }
 
 func startCluster(t *testing.T) *cluster {

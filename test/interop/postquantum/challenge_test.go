@@ -29,7 +29,7 @@ func (openRing) Open(_ context.Context, _ string, b []byte) (keyring.Secret, err
 	return keyring.NewSecret(bytes.Clone(b)), nil
 }
 
-// TestOpenSSLProvesAKeyOfMLKEM answers as docs/guides/postquantum.md says for programs that ask over REST.
+// TestOpenSSLProvesAKeyOfMLKEM answers as controller/pki/authority/README.md says for programs that ask over REST.
 func TestOpenSSLProvesAKeyOfMLKEM(t *testing.T) {
 	tier.Full(t)
 	program, dir := openssl(t), t.TempDir()

@@ -187,7 +187,9 @@ func TestTheGuideOfNotifications(t *testing.T) {
 	url := u.file("url", receiver.URL+"/hook\n")
 	local := strings.NewReplacer("--type pagerduty", "--type pagerduty --url "+receiver.URL, "pagerduty.key", u.file("key", "key\n"),
 		"slack.url", url, "ping.url", url, "'rack 4 moves'", "work")
-	for _, block := range strings.Split(string(u.read("../../../../docs/guides/notifications.md")), "```sh\n")[1:] {
+	// test/e2e/audit follows the section on channels, which needs real servers.
+	guide, _, _ := strings.Cut(string(u.read("../../../../docs/guides/notifications.md")), "\n## Channels\n")
+	for _, block := range strings.Split(guide, "```sh\n")[1:] {
 		block, _, _ = strings.Cut(block, "```")
 		for line := range strings.Lines(block) {
 			u.prints(0, strings.TrimPrefix(strings.TrimSpace(local.Replace(line)), "csm "))

@@ -136,7 +136,7 @@ func (m *Manifest) check() error {
 
 	for _, path := range m.overriding {
 		if at(m.resource, path) != nil {
-			return errManifest("see docs/guides/kubernetes-reference.md#manifests-that-csm-refuses", "%s would override CSM's settings", path)
+			return errManifest("see docs/reference/kubernetes.md#manifests-that-csm-refuses", "%s would override CSM's settings", path)
 		}
 	}
 	for _, path := range []string{m.jvmOptions, m.initContainers, m.volumes} {

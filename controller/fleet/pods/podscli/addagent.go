@@ -85,7 +85,7 @@ func warnOfJoins(s *cli.Session, cluster string, m *manifest.Manifest) {
 
 		if dc.Context != "" {
 			s.Say("warning: the pods of %q run in the context %q, and do not start until you create the agent's objects there too "+
-				"(docs/guides/kubernetes-reference.md#several-kubernetes-clusters)", dc.Name, dc.Context)
+				"(docs/reference/kubernetes.md#several-kubernetes-clusters)", dc.Name, dc.Context)
 		}
 	}
 }

@@ -24,7 +24,7 @@ const (
 )
 
 // These constants and the lengths in New were chosen on 20 series of the Numenta Anomaly Benchmark. See
-// docs/guides/forecasts.md before you change one.
+// ../README.md before you change one.
 const (
 	// shapeMargin is the factor by which a distance must exceed the record.
 	shapeMargin = 1.4

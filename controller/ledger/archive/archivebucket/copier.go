@@ -129,6 +129,6 @@ func (c Copier) Diagnose(ctx context.Context) (out []health.Condition, err error
 	add(hidden, archiveCopiesLocked, "still holds deleted segments, which object lock kept",
 		"the leader deletes each within an hour of the end of its lock")
 	add(stray, archiveCopiesUnknown, "holds segments that are not in the catalog, and that retention does not delete",
-		"backups from before a restore may need them; see docs/guides/s3.md")
+		"backups from before a restore may need them; see docs/guides/backup.md")
 	return out, nil
 }

@@ -81,7 +81,7 @@ func addressConditions(issuers []authority.Issuer, controllerHosts []string) (ou
 		}
 		out = append(out, oneAddress.On(i.Authority, "certificates of issuer %s name only the controller %s for revocation lists",
 			resource.Last(i.Name), host).
-			Run(fmt.Sprintf("csm ca create-issuer %s --region %s   # read docs/guides/roots.md first",
+			Run(fmt.Sprintf("csm ca create-issuer %s --region %s   # read docs/guides/revocation.md first",
 				resource.Last(i.Authority), i.Region)))
 	}
 	return out
