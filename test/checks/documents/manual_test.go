@@ -1,0 +1,136 @@
+package documents
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/docs"
+)
+
+const (
+	maxGuides = 45
+	maxWords  = 85_000
+)
+
+var (
+	generatedTable = regexp.MustCompile(`(?s)<!-- \w+\.yaml: written by.*?<!-- end of`)
+	word           = regexp.MustCompile(`\S*[\pL\pN]\S*`)
+	codeBlock      = regexp.MustCompile("(?ms)^ *```.*?^ *```")
+	headingLine    = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	notInAnchor    = regexp.MustCompile(`[^\w -]`)
+	relativeLink   = regexp.MustCompile(`\]\(([^):\s]+)\)`)
+	earlierRelease = regexp.MustCompile(`(?i)\b(?:release|agents? of|from|than) (?:0\.[1-5]|1\.0\.0)\b|\b(?:earlier|older) (?:release|agent)`)
+)
+
+// writtenPages returns the pages of the manual by path, without what a program generates.
+func writtenPages(t *testing.T) map[string]string {
+	t.Helper()
+	pages := map[string]string{}
+	err := fs.WalkDir(docs.Pages, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+
+		text, err := docs.Pages.ReadFile(name)
+		if !strings.Contains(string(text), "<!-- Written by `make generate`") {
+			pages[name] = generatedTable.ReplaceAllString(string(text), "")
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return pages
+}
+
+// leadsSomewhere reports whether an address below docs names a file, and one of its headings if it has an anchor.
+func leadsSomewhere(address string) bool {
+	name, anchor, _ := strings.Cut(address, "#")
+	name = path.Join("../../../docs", name)
+	if anchor == "" {
+		_, err := os.Stat(name)
+		return err == nil
+	}
+
+	text, err := os.ReadFile(name)
+	headings := headingLine.FindAllStringSubmatch(codeBlock.ReplaceAllString(string(text), ""), -1)
+	return err == nil && slices.ContainsFunc(headings, func(h []string) bool {
+		return anchor == strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-")
+	})
+}
+
+func TestTheManualStaysShort(t *testing.T) {
+	guides, words := 0, 0
+	for name, text := range writtenPages(t) {
+		words += len(word.FindAllString(text, -1))
+		if path.Dir(name) == "guides" {
+			guides++
+		}
+	}
+
+	if guides > maxGuides {
+		t.Errorf("got %d guides, want at most %d: merge two", guides, maxGuides)
+	}
+	if words > maxWords {
+		t.Errorf("got %d words, want at most %d: move details to a package's README", words, maxWords)
+	}
+}
+
+func TestTheIndexListsEachGuide(t *testing.T) {
+	pages := writtenPages(t)
+	for name := range pages {
+		if path.Dir(name) == "guides" && !strings.Contains(pages["README.md"], "]("+name+")") {
+			t.Errorf("docs/README.md does not list %s", name)
+		}
+	}
+}
+
+func TestEachLinkOfTheManualLeadsSomewhere(t *testing.T) {
+	for name, text := range writtenPages(t) {
+		for _, link := range relativeLink.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
+			address := path.Dir(name) + "/" + link[1]
+			if strings.HasPrefix(link[1], "#") {
+				address = name + link[1]
+			}
+			if !leadsSomewhere(address) {
+				t.Errorf("docs/%s links to %s, which does not exist; see the moved pages in docs/README.md", name, link[1])
+			}
+		}
+	}
+}
+
+func TestAddressesThatReleasesPrintLeadSomewhere(t *testing.T) {
+	moved := docs.Moved()
+	for _, address := range strings.Fields(`agent applications authenticators authorities ceremony channels company-ca compliance
+		database-activity doors#key-exchange doors#load-sstables doors#upgrade-the-cassandra-package forecasts guardrails keys
+		kubernetes-reference kubernetes#close-the-management-api kubernetes#prepare-the-namespace kubernetes#secure-a-running-ring
+		migration#prepare-the-nodes push revocation roots rotation s3 secure#small-data-centres service-levels
+		signers#adopt-a-cluster signers#change-the-root templates`) {
+		page, anchor, _ := strings.Cut(address, "#")
+		name := "guides/" + page + ".md"
+		if !leadsSomewhere(name+"#"+anchor) && moved[name] == "" {
+			t.Errorf("guides/%s is gone: keep it, or add it to the moved pages in docs/README.md", address)
+		}
+	}
+
+	for former := range moved {
+		if leadsSomewhere(former) {
+			t.Errorf("docs/%s exists, but the index lists it as moved", former)
+		}
+	}
+}
+
+func TestOnlyTheUpgradeGuideNamesEarlierReleases(t *testing.T) {
+	// The last two pages still have one such sentence each.
+	exempt := []string{"guides/upgrading.md", "guides/database-roles.md", "guides/signers.md"}
+	for name, text := range writtenPages(t) {
+		if found := earlierRelease.FindString(text); found != "" && !slices.Contains(exempt, name) {
+			t.Errorf("docs/%s says %q: move that to CHANGELOG.md", name, found)
+		}
+	}
+}
