@@ -89,12 +89,13 @@ func setRole(a *state.Apply, cluster string, c *clusterv1.DatabaseRoleChange, ol
 	a.Touch(state.Signalled, workSignal)
 	if found && old.Live() {
 		a.Record(event.Changed(auditValues(a, old.desired), auditValues(a, desired)))
-		var kept Progress
-		if a.InForce(schemaPasswordTimes) {
-			kept.PasswordTime = old.PasswordTime
+		err := updateRole(a, name, `state = 'pending', status = '{}', generation = ?, spec = ?, holder = ?, expire_ms = ?`,
+			a.Index, string(c.Spec), c.Holder, c.ExpireMs)
+		if err != nil || !a.InForce(schemaPasswordTimes) {
+			return err
 		}
-		return updateRole(a, name, `state = 'pending', status = ?, generation = ?, spec = ?, holder = ?, expire_ms = ?`,
-			string(encode(kept)), a.Index, string(c.Spec), c.Holder, c.ExpireMs)
+		_, err = a.Exec(`UPDATE database_roles SET status = ? WHERE name = ?`, string(encode(Progress{PasswordTime: old.PasswordTime})), name)
+		return err
 	}
 	a.Record(event.Changed(nil, auditValues(a, desired)))
 	a.Touch(state.Created, name)

@@ -208,7 +208,7 @@ var cqlCAForgotten = health.Define(health.Kind{Type: "cql-ca-forgotten", Scope: 
 func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]health.Condition, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (found []health.Condition, err error) {
 		clusters, err := state.Collect(ctx, q, state.Text, `SELECT DISTINCT n.cluster FROM stores s JOIN nodes n ON n.name = s.node
-			WHERE s.installed < ? AND s.leaf_sha256 <> s.wanted_sha256 ORDER BY 1`, status.Index)
+			WHERE s.installed < ? AND s.leaf_sha256 IS NOT s.wanted_sha256 ORDER BY 1`, status.Index)
 		for _, cluster := range clusters {
 			t, err := trust.TrustOf(ctx, q, cluster)
 			if err != nil {

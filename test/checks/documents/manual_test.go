@@ -126,10 +126,8 @@ func TestAddressesThatReleasesPrintLeadSomewhere(t *testing.T) {
 }
 
 func TestOnlyTheUpgradeGuideNamesEarlierReleases(t *testing.T) {
-	// The last two pages still have one such sentence each.
-	exempt := []string{"guides/upgrading.md", "guides/database-roles.md", "guides/signers.md"}
 	for name, text := range writtenPages(t) {
-		if found := earlierRelease.FindString(text); found != "" && !slices.Contains(exempt, name) {
+		if found := earlierRelease.FindString(text); found != "" && name != "guides/upgrading.md" {
 			t.Errorf("docs/%s says %q: move that to CHANGELOG.md", name, found)
 		}
 	}

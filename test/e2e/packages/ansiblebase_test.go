@@ -8,7 +8,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/manual"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
@@ -92,6 +99,47 @@ func TestTheCollectionUpgradesFromARepository(t *testing.T) {
 		got := c.run("dpkg-query", "--admindir=host/var/lib/dpkg", "--show", "--showformat=${Version}", "csm-agent")
 		if got != step.want {
 			t.Errorf("csm_version %q: got the version %s, want %s", step.version, got, step.want)
+		}
+	}
+}
+
+func TestTheCollectionSetsASigner(t *testing.T) {
+	c := newLocalControlNode(t, "signer")
+	hosts, err := process.Claim(160, 1, 9640, 9641, 9642, 9643, 9644)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(hosts.Release)
+	plane, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: programs.Dir(t), Host: hosts.Host,
+		Regions: []string{"eu"}, Root: "lab"})
+	if plane != nil {
+		t.Cleanup(plane.Stop)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	csm := fmt.Sprintf("env CSM_CONFIG=%s/csm.yaml CSM_SERVER=%s CSM_CA_PIN=%s CSM_CERT=%s CSM_KEY=%[4]s %s/csm --output json", c.dir,
+		plane.Controllers[0].IP, plane.API.Pin, plane.AdminFile, programs.Dir(t))
+	c.run("sh", "-c", csm+" cluster create prod --ca root")
+	c.write("root.pem", string(certificate.EncodePEM(signertest.NewRoot(t, "Company", time.Now()).Certificate)))
+	variables := fmt.Sprintf("csm_cli: %q\ncsm_admin_host: localhost\ncsm_cluster: prod\n", csm) +
+		manual.Read(t, "guides/ansible.md").Section(t, "Use your company's CA").Blocks("yaml")[0].Text
+
+	for _, step := range []struct{ more, flag, wantChanged, wantSigner string }{
+		{"", "--check", "changed=1", ""},
+		{"", "--diff", "changed=2", `"subject": "C=DE,O=Acme"`},
+		{"", "--diff", "changed=0", `"subject": "C=DE,O=Acme"`},
+		{"\n  allow_names: ['www.{name}']\n  dns_only: true", "--diff", "changed=1", `"www.{name}"`},
+	} {
+		c.write("variables.yml", variables+step.more)
+		if out := c.run("ansible-playbook", "local.yml", step.flag, "-e", "@variables.yml"); !strings.Contains(out, step.wantChanged) {
+			t.Fatalf("got no %q in:\n%s", step.wantChanged, out)
+		}
+
+		got := c.run("sh", "-c", csm+" api GET /v1/tenants/default/authorities/corp/signer || true")
+		if !strings.Contains(got, step.wantSigner) {
+			t.Errorf("got the signer %s, want %s in it", got, step.wantSigner)
 		}
 	}
 }

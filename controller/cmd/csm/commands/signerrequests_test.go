@@ -192,17 +192,20 @@ func TestARestoreSendsNoOrderUntilItResumes(t *testing.T) {
 func TestTheRemedyForAnExpiringCompanyRootWorks(t *testing.T) {
 	t.Parallel()
 	n := newOrderingNode(newUser(t), "person")
-	n.w.Pass(n.w.Log.Clock.Until(n.root.Certificate.NotAfter) - 20*24*time.Hour)
-	aboutCorp := func() string { return n.find(`(csm ca set-signer NEW .*?SIGNER|$)`, n.run("doctor", "-o", "json").out) }
+	life := n.w.Log.Clock.Until(n.root.Certificate.NotAfter)
+	ending := signertest.NewRoot(t, "Ending", n.w.Log.Clock.Now().Add(20*24*time.Hour-life))
+	n.prints(0, "ca set-signer old --signer person --root "+n.file("old.pem", string(certificate.EncodePEM(ending.Certificate))))
+	n.confirms("cluster set-cql-ca prod --ca old --reason test")
+	aboutRoot := func() string { return n.find(`(csm ca set-signer NEW .*?SIGNER|$)`, n.run("doctor", "-o", "json").out) }
 
 	next := signertest.NewRoot(t, "Next", n.w.Log.Clock.Now())
 	file := n.file("next.pem", string(certificate.EncodePEM(next.Certificate)))
 	fill := strings.NewReplacer("csm ", "", "NEW", "corp2", "FILE", file, "SIGNER", "person", "CLUSTER", "prod", "WHY", "expires")
 	move := n.find(`(csm cluster set-cql-ca CLUSTER .*?WHY)`, n.run("doctor", "-o", "json").out)
-	n.prints(0, fill.Replace(aboutCorp()), "CN=Next")
+	n.prints(0, fill.Replace(aboutRoot()), "CN=Next")
 	n.confirms(fill.Replace(move), "corp2")
 
-	if got := aboutCorp(); got != "" {
+	if got := aboutRoot(); got != "" {
 		t.Errorf("after the remedy: got %q, want no advice on the root", got)
 	}
 }
