@@ -226,9 +226,9 @@ func (s *socket) settleWithoutAttempt(inst *cassandra.Instance, address netip.Ad
 
 	switch {
 	case address.Port() == inst.StoragePort:
-		s.Result = listener.Result{Service: listener.Internode, Access: listener.Main}
+		s.Result = mainPort(listener.Internode, address)
 	case address.Port() == inst.NativePort:
-		s.Result = listener.Result{Service: listener.CQL, Access: listener.Main}
+		s.Result = mainPort(listener.CQL, address)
 	case address.Addr().IsLoopback():
 		s.Result = listener.Result{Service: expected, Access: listener.Local}
 	case expected == "" && slices.ContainsFunc(inst.OtherPorts.Running, hidesDebugger): // a connection would move it to another port
@@ -237,6 +237,14 @@ func (s *socket) settleWithoutAttempt(inst *cassandra.Instance, address netip.Ad
 		return false
 	}
 	return true
+}
+
+func mainPort(service listener.Service, address netip.AddrPort) listener.Result {
+	r := listener.Result{Service: service, Access: listener.Main}
+	if address.Addr().IsLoopback() {
+		r.Detail = listener.OnlyLoopback
+	}
+	return r
 }
 
 func (s *socket) try(ctx context.Context, inst *cassandra.Instance, address netip.AddrPort, now time.Time) {

@@ -92,6 +92,20 @@ func TestThePortsOfCassandraAndItsCompanionsAreListedAndNoOthers(t *testing.T) {
 	h.expect(got, "cql main", "internode main", "jmx local", "jolokia open", "sidecar open")
 }
 
+func TestAMainPortSaysWhetherItIsOnLoopback(t *testing.T) {
+	t.Parallel()
+	for address, want := range map[string]string{
+		"127.0.0.1:9042": listener.OnlyLoopback,
+		"[::1]:9042":     listener.OnlyLoopback,
+		"0.0.0.0:9042":   "",
+		"192.0.2.1:9042": "",
+	} {
+		if got := mainPort(listener.CQL, netip.MustParseAddrPort(address)).Detail; got != want {
+			t.Errorf("%s: got %q, want %q", address, got, want)
+		}
+	}
+}
+
 func TestAPortIsTriedWhenItAppearsAndThenRarely(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)

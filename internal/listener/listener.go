@@ -45,6 +45,9 @@ const (
 	Local Access = "local"
 )
 
+// OnlyLoopback is the Detail of a Main port that other hosts cannot reach.
+const OnlyLoopback = "it listens only on loopback"
+
 // Compare orders the worse access first. A value of a later release counts as the worst.
 func (a Access) Compare(b Access) int {
 	worstFirst := []Access{Open, Unknown, ReadOnly, Guarded, Main, Local}
@@ -55,7 +58,7 @@ func (a Access) Compare(b Access) int {
 type Result struct {
 	Service Service
 	Access  Access
-	// Detail says why Access is Unknown, or how the port is guarded.
+	// Detail says why Access is Unknown, or how the port is guarded. For a Main port it may be OnlyLoopback.
 	Detail string
 }
 

@@ -35,6 +35,8 @@ type ClusterPort struct {
 	Service  string   `json:"service,omitempty" example:"jolokia" doc:"absent if it is not known"`
 	Access   string   `json:"access" example:"open" doc:"what a client without a login gets: open, unknown, read-only, guarded, main or local"`
 	Reach    string   `json:"reach,omitempty" enum:"anyone,unknown,metrics,credentials,nodes,local" doc:"who gets through, on the node where that is easiest"`
+	Needs    []string `json:"needs,omitempty" doc:"what every node asks of a client of a main port: certificate, login, or both"`
+	Lost     []string `json:"lost,omitempty" doc:"titles of the required protections of this port that some node lacks"`
 	File     string   `json:"file,omitempty" example:"cassandra-env.sh" doc:"the port is not open yet; this file opens it at the next start"`
 	Nodes    []string `json:"nodes"`
 	Message  string   `json:"message"`
@@ -200,9 +202,11 @@ func (c Cluster) portGroups() (groups []portGroup) {
 
 // Ports returns all ports that the agents have listed, the worst first.
 func (c Cluster) Ports() (out []ClusterPort) {
+	required := c.Required()
 	for _, g := range c.portGroups() {
 		p := ClusterPort{Port: int(g.number), Service: string(g.Service), Access: string(g.Access), File: g.file, Message: g.describe(),
 			Reach: g.reach(), Remedy: g.remedy(), Accepted: !g.IsSettled() && c.Declared.acceptance(g.port) != nil}
+		p.Needs, p.Lost = g.needs(), g.lost(required)
 		for _, n := range g.nodes {
 			p.Nodes = append(p.Nodes, n.Name)
 		}

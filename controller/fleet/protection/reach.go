@@ -19,6 +19,57 @@ const (
 
 var widestFirst = []string{reachAnyone, reachUnknown, reachMetrics, reachCredentials, reachNodes, reachLocal}
 
+// The protections that make a port ask for a certificate or a login. A login counts only if the default password is known to fail.
+var (
+	nodeCertificate   = []string{tlschange.InternodeTLS, tlschange.InternodeCertificates}
+	clientCertificate = []string{tlschange.ClientTLS, tlschange.ClientCertificates}
+	clientLogin       = []string{tlschange.LoginsRequired, tlschange.NoDefaultPassword}
+)
+
+// protectionsOfPort lists what limits access through each main port.
+var protectionsOfPort = map[listener.Service][]string{
+	listener.Internode: slices.Concat(nodeCertificate, []string{tlschange.NodesOnly}),
+	listener.CQL:       slices.Concat(clientCertificate, clientLogin, []string{tlschange.PermissionsChecked}),
+}
+
+// needs returns what all nodes ask of a client of a main port.
+func (g portGroup) needs() (out []string) {
+	if g.Access != listener.Main {
+		return nil
+	}
+
+	allHave := func(names []string) bool {
+		return !slices.ContainsFunc(g.nodes, func(n Node) bool { return !n.Connected || !n.hasAll(names...) })
+	}
+	certificate := clientCertificate
+	if g.Service == listener.Internode {
+		certificate = nodeCertificate
+	}
+
+	if allHave(certificate) {
+		out = append(out, "certificate")
+	}
+	if g.Service == listener.CQL && allHave(clientLogin) {
+		out = append(out, "login")
+	}
+	return out
+}
+
+// lost returns the titles of the required protections of a main port that some node lacks.
+func (g portGroup) lost(required []string) (titles []string) {
+	if g.Access != listener.Main {
+		return nil
+	}
+
+	for _, r := range rules {
+		applies := slices.Contains(required, r.name) && slices.Contains(protectionsOfPort[g.Service], r.name)
+		if applies && slices.ContainsFunc(g.nodes, func(n Node) bool { return n.lacks(r.name) }) {
+			titles = append(titles, r.title)
+		}
+	}
+	return titles
+}
+
 // reach says who gets through the port on the node where that is easiest.
 func (g portGroup) reach() string {
 	widest := len(widestFirst) - 1
@@ -34,6 +85,8 @@ func (n Node) reachOf(p port) string {
 		return reachAnyone
 	case !n.Connected:
 		return reachUnknown
+	case p.Access == listener.Main && p.Detail == listener.OnlyLoopback:
+		return reachLocal
 	case p.Access == listener.Main && p.Service == listener.Internode:
 		return n.reachOfInternode()
 	case p.Access == listener.Main:
@@ -50,25 +103,21 @@ func (n Node) reachOf(p port) string {
 
 func (n Node) reachOfInternode() string {
 	switch {
-	case n.lacksAny(tlschange.InternodeTLS, tlschange.InternodeCertificates):
+	case n.lacksAny(nodeCertificate...):
 		return reachAnyone
 	case n.hasAll(tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.NodesOnly):
 		return reachNodes
-	case n.hasAll(tlschange.InternodeTLS, tlschange.InternodeCertificates):
+	case n.hasAll(nodeCertificate...):
 		return reachCredentials
 	}
 	return reachUnknown
 }
 
-// reachOfCQL takes a login for a barrier only if the default password is known to fail.
 func (n Node) reachOfCQL() string {
-	certificate := []string{tlschange.ClientTLS, tlschange.ClientCertificates}
-	login := []string{tlschange.LoginsRequired, tlschange.NoDefaultPassword}
-
 	switch {
-	case n.hasAll(certificate...), n.hasAll(login...):
+	case n.hasAll(clientCertificate...), n.hasAll(clientLogin...):
 		return reachCredentials
-	case n.lacksAny(certificate...) && n.lacksAny(login...):
+	case n.lacksAny(clientCertificate...) && n.lacksAny(clientLogin...):
 		return reachAnyone
 	}
 	return reachUnknown

@@ -96,7 +96,7 @@ scenario('shop: the operator secures a cluster', async () => {
   await addCluster('shop', `n1 ${nodes.shop.Address}`, 'restart')
   await eventually(async () => !(await admin(`${tenant}/clusters/shop/migrations:planSecure`, {})).blockers?.length)
   await see(verdict, 'Open to anyone')
-  await see(port('Anyone on the network'), '9042')
+  await see(port('own host'), '9042') // the node listens on loopback
   await look(page, 'cluster-plain')
   await see(await act(page, 'Secure', { Watch: '0s', Reason }, 'Show the plan'), 'each restart is an outage')
   await look(page, 'secure-plan')
@@ -131,7 +131,7 @@ scenario('shop: the operator secures a cluster', async () => {
   await confirm(page)
   await protection('No default password').getByText('On, tested').waitFor(restarts)
   await button(verdict, 'Connect an application').waitFor(restarts)
-  await see(port('Clients with a certificate'), '9042')
+  await see(port('own host'), '9042')
   await look(page, 'secure-done')
 })
 

@@ -8,31 +8,25 @@ import { FirstFew } from '@/ui/FirstFew'
 import { Fold } from '@/ui/Fold'
 import { Findings } from '@/ui/Notice'
 import { Note, Section } from '@/ui/Page'
-import type { Tone } from '@/ui/Status'
 import classes from './Cluster.module.css'
+import { type Port, type Reach, rowsOf } from './reach'
 
 type Status = Schemas['ClusterProtections']
-type Port = Schemas['ClusterPort']
 
-const audiences: { reach: Port['reach']; who: string; Icon: LucideIcon; tone: Tone }[] = [
-  { reach: 'anyone', who: 'Anyone on the network', Icon: Globe, tone: 'bad' },
-  { reach: 'unknown', who: 'Not known', Icon: CircleHelp, tone: 'warn' },
-  { reach: 'metrics', who: 'Anyone, but only metrics', Icon: ChartLine, tone: 'idle' },
-  { reach: 'credentials', who: 'Clients with a certificate or login', Icon: KeyRound, tone: 'ok' },
-  { reach: 'nodes', who: 'Only this cluster’s nodes', Icon: Network, tone: 'ok' },
-  { reach: 'local', who: 'Only the node’s own host', Icon: Server, tone: 'idle' },
-]
+const icons: Record<Reach, LucideIcon> = {
+  anyone: Globe,
+  unknown: CircleHelp,
+  metrics: ChartLine,
+  credentials: KeyRound,
+  nodes: Network,
+  local: Server,
+}
 
 const services: Record<string, string> = { cql: 'CQL', jmx: 'JMX' }
 
 /** A picture of who gets through each port of the Cassandra hosts. */
 export function Ports({ status }: { status: Status }) {
-  const rows = audiences
-    .map((audience) => ({
-      ...audience,
-      ports: status.ports?.filter(({ reach = 'unknown' }) => reach === audience.reach),
-    }))
-    .filter(({ ports }) => ports?.length)
+  const rows = rowsOf(status.ports ?? []).map((row) => ({ ...row, Icon: icons[row.reach] }))
   const doors = status.openDoors ?? []
   return (
     <Section
@@ -44,8 +38,8 @@ export function Ports({ status }: { status: Status }) {
         {rows.length === 0 && <Text c="dimmed">No agent reports the ports of a running Cassandra.</Text>}
         {rows.length > 0 && (
           <ul className={classes.ports} aria-label="Ports">
-            {rows.map(({ reach, who, Icon, tone, ports = [] }) => (
-              <li key={reach} data-tone={tone}>
+            {rows.map(({ key, who, Icon, tone, ports }) => (
+              <li key={key} data-tone={tone}>
                 <span className={classes.who}>
                   <Icon size={18} />
                   {who}
@@ -70,13 +64,14 @@ export function Ports({ status }: { status: Status }) {
   )
 }
 
-function PortBox({ port: { port, service, nodes, file, accepted }, total }: { port: Port; total: number }) {
+function PortBox({ port: { port, service, nodes, file, accepted, lost }, total }: { port: Port; total: number }) {
   const some = nodes && nodes.length < total && `on ${nodes.length} of ${total} nodes`
   const notes = [some, file && 'from the next start on', accepted && 'accepted'].filter(Boolean)
   return (
     <div className={classes.port}>
       <b>{port || '?'}</b> {service ? (services[service] ?? label(service)) : 'Other'}
       {notes.length > 0 && <Note>{notes.join(', ')}</Note>}
+      {!!lost?.length && <Note>Lost: {lost.join(', ')}</Note>}
     </div>
   )
 }
