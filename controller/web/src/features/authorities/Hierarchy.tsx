@@ -15,13 +15,21 @@ export function describeAuthority({ displayName, algorithm, signatures }: Author
   return [displayName, algorithm, signatures === 'hybrid' && 'with post-quantum signatures'].filter(Boolean).join(' · ')
 }
 
-/** The CAs of an authority as a tree, from the root to the issuing CAs. */
+/** The CAs of an authority as a tree, from the root to the issuing CAs. A peer CA signs itself, so it stands apart. */
 export function Hierarchy({ authority }: { authority: Authority }) {
-  const all = authority.issuers ?? []
+  const issuers = authority.issuers ?? []
+  const peers = issuers.filter(({ kind }) => kind === 'peer')
+  const all = issuers.filter(({ kind }) => kind !== 'peer')
   const tops = all.filter(({ name, parent }) => parent === name || !all.some((other) => other.name === parent))
   return (
     <div className={classes.tree}>
       <Branches issuers={tops} all={all} />
+      {peers.length > 0 && (
+        <Text size="sm" c="dimmed" mt="md">
+          No root covers a peer CA. It signs itself, and only the internode ports of its cluster trust it.
+        </Text>
+      )}
+      <Branches issuers={peers} all={[]} />
     </div>
   )
 }
