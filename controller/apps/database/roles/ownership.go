@@ -33,6 +33,11 @@ func (p *planner) mayDrop(name string) bool {
 }
 
 func (p *planner) needHandOver(role, why string) {
+	if !p.Authorizer { // ownership is a permission, and Cassandra would refuse the GRANT
+		p.problem(role, "Cassandra checks no permissions, so CSM cannot tell whether it owns the role; turn on CassandraAuthorizer")
+		return
+	}
+
 	p.need(role, why+" and CSM does not own it", grantCQL([]string{"ALTER", "AUTHORIZE", "DROP"}, roleResource(role), p.Manager))
 }
 

@@ -35,6 +35,20 @@ func TestCSMOwnsARoleWhileItHoldsAlterAndDropOnThatRole(t *testing.T) {
 	}
 }
 
+func TestWithoutAnAuthorizerCSMAsksForNoGrant(t *testing.T) {
+	t.Parallel()
+	ring := testRing()
+	ring.Authorizer = false
+
+	plan := Diff(ring, parse(t, reader), nil)
+	if len(plan.Needs) > 0 {
+		t.Errorf("got the needs %q, want none", plan.Needs)
+	}
+	if len(plan.Problems) != 1 || !strings.Contains(plan.Problems[0].Message, "cannot tell whether it owns") {
+		t.Errorf("got the problems %v, want one that says that the owner is unknown", plan.Problems)
+	}
+}
+
 func TestAccessListsOwnAndInheritedPermissions(t *testing.T) {
 	t.Parallel()
 	ring := testRing()

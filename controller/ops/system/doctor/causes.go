@@ -18,6 +18,11 @@ const plaintextCQL = "cql-plaintext"
 // curedBySecuring are the types that describe, each from its own side, a node that runs without its protections.
 var curedBySecuring = []string{"internode-plaintext", plaintextCQL, "settings-weakened"}
 
+const accessCannotEnd = "access-cannot-end"
+
+// needAccessControl are the problems of database roles that arise while a node checks no logins or permissions.
+var needAccessControl = []string{accessCannotEnd, "role-blocked", "access-revived"}
+
 // foldOpenNodes names the one cause of what an open or reopened cluster reports.
 func foldOpenNodes(findings []Finding) {
 	type key struct{ resource, kind string }
@@ -41,6 +46,29 @@ func foldOpenNodes(findings []Finding) {
 
 	for i, x := range findings { // the controllers log in only over TLS
 		if x.CausedBy == "" && health.KindOf(x.Type).NeedsCassandra && lacksTLS[clusterOf(x.Resource)] {
+			findings[i].CausedBy = ProtectionLost
+		}
+	}
+	foldRoleProblems(findings)
+}
+
+// foldRoleProblems names a reopening as their cause, but only where the controllers see that a node checks no logins or permissions.
+func foldRoleProblems(findings []Finding) {
+	isReopened, isUnchecked := map[string]bool{}, map[string]bool{}
+	for _, x := range findings {
+		switch {
+		case x.Type == ProtectionLost && x.CausedBy == "":
+			isReopened[clusterOf(x.Resource)] = true
+		case x.Type == accessCannotEnd:
+			isUnchecked[clusterOf(x.Resource)] = true
+		}
+	}
+
+	for i, x := range findings {
+		if x.CausedBy != "" || !slices.Contains(needAccessControl, x.Type) {
+			continue
+		}
+		if cluster := clusterOf(x.Resource); isReopened[cluster] && isUnchecked[cluster] {
 			findings[i].CausedBy = ProtectionLost
 		}
 	}

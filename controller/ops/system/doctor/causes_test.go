@@ -26,3 +26,27 @@ func TestOnlyWhatSecuringCuresIsFoldedIntoAReopening(t *testing.T) {
 		}
 	}
 }
+
+func TestProblemsOfRolesAreFoldedOnlyIntoALossOfAccessControl(t *testing.T) {
+	const prod, dev = "tenants/a/clusters/prod", "tenants/a/clusters/dev"
+	lost := Finding{Resource: prod + "/nodes/n1", Type: ProtectionLost}
+	unchecked := Finding{Resource: prod + "/database", Type: accessCannotEnd}
+
+	for name, test := range map[string]struct {
+		others []Finding
+		want   string
+	}{
+		"permissions are lost":       {[]Finding{lost, unchecked}, ProtectionLost},
+		"another protection is lost": {[]Finding{lost}, ""},
+		"another cluster has lost":   {[]Finding{{Resource: dev + "/nodes/n1", Type: ProtectionLost}, unchecked}, ""},
+	} {
+		for _, kind := range []string{"role-blocked", "access-revived"} {
+			findings := append([]Finding{{Resource: prod + "/database", Type: kind}}, test.others...)
+			foldOpenNodes(findings)
+
+			if got := findings[0].CausedBy; got != test.want {
+				t.Errorf("%s: got the cause %q of %s, want %q", name, got, kind, test.want)
+			}
+		}
+	}
+}

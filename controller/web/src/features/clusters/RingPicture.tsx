@@ -28,7 +28,7 @@ export function RingPicture({ nodes }: { nodes: Node[] }) {
             <div className={classes.summary}>
               <Circle
                 tones={racks.map(([, rack]) => rack.map((node) => nodeStatus(node, now).tone))}
-                proved={countProved(members, now)}
+                proved={countProved(members)}
               />
               <div>
                 <Title order={3}>{datacenter}</Title>

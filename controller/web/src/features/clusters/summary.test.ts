@@ -23,9 +23,13 @@ test.each([
   expect(nodeStatus({ ...healthy, ...change } as unknown as Node, now).text).toBe(text)
 })
 
-test('a node with a warning counts as proved', () => {
-  const nodes = [healthy, { ...healthy, conditions: [{ severity: 'warning' }] }, { ...healthy, stores: [] }]
-  expect(countProved(nodes as unknown as Node[], now)).toBe(2)
+test.each([
+  [1, { conditions: [{ type: 'protection-lost', severity: 'error' }] }],
+  [0, { conditions: [{ type: 'cql-plaintext' }, { type: 'internode-plaintext' }] }],
+  [0, { liveness: 'stopped' }],
+  [0, { stores: [] }],
+])('%i proved with %j', (proved, change) => {
+  expect(countProved([{ ...healthy, ...change } as unknown as Node])).toBe(proved)
 })
 
 test.each([undefined, { status: 'ok' }])('a cluster is unknown with %j', (summary) => {

@@ -39,9 +39,16 @@ export function nodeStatus(node: Node, now: number): { tone: Tone; text: string 
   return { tone: 'ok', text: 'Proved' }
 }
 
-/** A warning changes a node's colour, but does not undo its proof. */
-export function countProved(nodes: Node[], now: number): number {
-  return nodes.filter((node) => nodeStatus(node, now).text.startsWith('Proved')).length
+/** Counts as the controller does for the verdict. A problem changes a node's colour, but does not undo its proof. */
+export function countProved(nodes: Node[]): number {
+  return nodes.filter(isProved).length
+}
+
+function isProved({ state, liveness, stores, conditions }: Node): boolean {
+  const has = (type: string) => conditions?.some((condition) => condition.type === type)
+  const servesNoCertificate = has('cql-plaintext') && has('internode-plaintext')
+  if (state === 'revoked' || liveness !== 'running' || servesNoCertificate) return false
+  return !!stores?.length && stores.every((store) => store.state === 'proven')
 }
 
 export type Summary = Schemas['ClusterSummary']
