@@ -32,13 +32,18 @@ func Sharers(ctx context.Context, q state.Querier, cluster string) ([]string, er
 	return readShared(ctx, q, `SELECT owner FROM shared_names WHERE cluster = ? ORDER BY owner`, cluster)
 }
 
+// Shared returns the DNS names that the nodes of a cluster share, sorted.
+func Shared(ctx context.Context, q state.Querier, cluster string) ([]string, error) {
+	return readShared(ctx, q, `SELECT dns FROM shared_names WHERE cluster = ? ORDER BY dns`, cluster)
+}
+
 // WithShared returns the names of a store's certificate: the node's own, and those that its cluster shares. The
 // internode store gets no shared name.
 func (n Names) WithShared(ctx context.Context, q state.Querier, cluster, store string) (Names, error) {
 	if store == "internode" || tlschange.PeerTrustOfStore(store) != tlschange.NoPeerCA {
 		return n, nil
 	}
-	shared, err := readShared(ctx, q, `SELECT dns FROM shared_names WHERE cluster = ? ORDER BY dns`, cluster)
+	shared, err := Shared(ctx, q, cluster)
 	if err != nil || len(shared) == 0 {
 		return n, err
 	}

@@ -28,9 +28,9 @@ func (p RotationPlan) Impact() rollout.PlanImpact {
 	isUncounted := func(c PlanClient) bool { return c.Name == exceptUnseen || c.Name == exceptMore }
 	switch out.AffectsClients = len(p.Clients) > 0; {
 	case slices.ContainsFunc(p.Clients, isUncounted):
-		out.Clients = "an unknown number must move to the new CA"
+		out.Clients = "an unknown number must switch to the new CA"
 	case out.AffectsClients:
-		out.Clients = fmt.Sprintf("%d must move to the new CA", len(p.Clients))
+		out.Clients = fmt.Sprintf("%d must switch to the new CA", len(p.Clients))
 	}
 	return out
 }

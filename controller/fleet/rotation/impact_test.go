@@ -64,3 +64,16 @@ func TestAPodIsNotPromisedThatCSMClosesItsConnections(t *testing.T) {
 		}
 	}
 }
+
+func TestAPlanAsksForNoWorkOnAGateway(t *testing.T) {
+	t.Parallel()
+	p := RotationPlan{Clients: []PlanClient{{Name: "gateway", host: "cql.example"}, {Name: "server", host: "web.example"}, {Name: "shop"}}}
+
+	p.leaveOutGateways([]string{"cql.example", "unused.example"})
+	if got, want := p.Impact().Clients, "2 must switch to the new CA"; got != want {
+		t.Errorf("clients: got %q, want %q", got, want)
+	}
+	if len(p.Notes) != 1 || !strings.Contains(p.Notes[0], "cql.example") {
+		t.Errorf("notes: got %q, want one about cql.example", p.Notes)
+	}
+}

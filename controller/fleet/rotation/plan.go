@@ -82,6 +82,7 @@ type PlanClient struct {
 	Seen bool `json:"seen,omitempty" doc:"not registered: it was seen, or cannot be seen"`
 
 	shown wording.Message
+	host  string
 }
 
 // clusterFacts holds the facts about a cluster that a plan needs.
@@ -243,13 +244,13 @@ func describePlan(c clusterFacts, r row, v View) RotationPlan {
 		p.Members = append(p.Members, x)
 	}
 	for _, x := range v.Clients {
-		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named, shown: x.shown})
+		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named, shown: x.shown, host: x.host})
 	}
 	for _, x := range v.Bundles {
 		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named})
 	}
 	for _, x := range v.Seen {
-		p.Clients = append(p.Clients, PlanClient{x.Name, x.Detail, x.Named, true, x.shown})
+		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named, Seen: true, shown: x.shown})
 	}
 	return p
 }

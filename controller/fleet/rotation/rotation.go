@@ -185,6 +185,8 @@ type Client struct {
 	Named bool
 	// shown words Detail for readers.
 	shown wording.Message
+	// host is the common name of a certificate that only serves, or empty.
+	host string
 }
 
 // Rollout describes the waves of the current phase.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"fmt"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -139,6 +141,11 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 			}
 			p.Blockers = append(p.Blockers, lost...)
 		}
+		gateways, err := nodenames.Shared(ctx, q, w.Cluster)
+		if err != nil {
+			return p, fmt.Errorf("read the gateways of %s: %w", w.Cluster, err)
+		}
+		p.leaveOutGateways(gateways)
 		wordClients(p.Clients)
 		p.Blockers = View{}.worded(w.Cluster, p.Blockers)
 

@@ -446,7 +446,7 @@ func (s *viewLoader) breakingClients() ([]Client, error) {
 	more, err := s.validCertificates(outgoing, func(l lookup.Living) {
 		if own := l.Internal && logins[ledger.CommonNameOf(l.Subject)]; !own && !have[l.Subject] && !ofBundles(l) {
 			id := fmt.Sprintf("%.16x", l.SHA256)
-			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id],
+			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id], host: servedHost(l),
 				shown: wording.Message{Code: wording.ClientOfOutgoingCA, Client: l.Subject, Time: l.NotAfter},
 				Detail: fmt.Sprintf("%s uses a certificate of %s until %s, and has none of %s", l.Subject, which,
 					l.NotAfter.Format(time.DateOnly), other)})

@@ -101,6 +101,7 @@ type Living struct {
 	SHA256   []byte
 	Subject  string
 	Cluster  string
+	Template string
 	NotAfter time.Time
 	// Internal is true if a controller has issued it to itself.
 	Internal bool
@@ -110,7 +111,7 @@ type Living struct {
 // nor expired, belong to no node or system identity, and belong to the given cluster or to none.
 func LivingOf(ctx context.Context, q state.Querier, issuer, cluster string, now time.Time, limit int) ([]Living, error) {
 	rows, err := q.QueryContext(ctx,
-		`SELECT sha256, subject, cluster, not_after, actor = 'system' FROM certificates
+		`SELECT sha256, subject, cluster, template, not_after, actor = 'system' FROM certificates
 		WHERE issuer = ? AND not_after > ? AND state = 'active'
 		AND node = '' AND identity = '' AND template NOT IN ('root', 'issuer') AND cluster IN ('', ?) ORDER BY subject, sha256 LIMIT ?`,
 		issuer, now.UnixMilli(), cluster, limit)
@@ -122,7 +123,7 @@ func LivingOf(ctx context.Context, q state.Querier, issuer, cluster string, now 
 	for rows.Next() {
 		var l Living
 		var end int64
-		if err := rows.Scan(&l.SHA256, &l.Subject, &l.Cluster, &end, &l.Internal); err != nil {
+		if err := rows.Scan(&l.SHA256, &l.Subject, &l.Cluster, &l.Template, &end, &l.Internal); err != nil {
 			return nil, err
 		}
 		l.NotAfter, l.Subject = state.Time(end), cmp.Or(l.Subject, ledger.LabelOf(l.SHA256))

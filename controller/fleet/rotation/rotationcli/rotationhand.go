@@ -172,8 +172,13 @@ func (r rotationView) retireText(p api.RetirePlan, except []string) string {
 	for _, x := range p.Clients {
 		fmt.Fprintf(&b, "client:  %s: %s\n", x.Name, x.Detail)
 	}
-	b.WriteString(reasonLines("closed", p.Reasons))
-	if len(p.Reasons) > 0 {
+
+	blockers := slices.DeleteFunc(slices.Clone(p.Reasons), func(x api.Reason) bool { return isExcepted(x, except) })
+	if len(blockers) < len(p.Reasons) {
+		fmt.Fprintf(&b, "waived:  %s\n", strings.Join(except, ", "))
+	}
+	b.WriteString(reasonLines("closed", blockers))
+	if len(blockers) > 0 {
 		b.WriteString("the retire is refused until these are corrected or waived\n")
 	}
 	if r.awaitedLinks(except) != "" {
@@ -182,4 +187,17 @@ func (r rotationView) retireText(p api.RetirePlan, except []string) string {
 	fmt.Fprintf(&b, "plan %s\nthere is no way back from a retire; to do it: the same command with --plan %s --reason '…' instead of --dry-run\n",
 		p.Hash[:16], p.Hash[:16])
 	return b.String()
+}
+
+// isExcepted reports whether --except ends a wait. A gate's code stands for all that it waits for, except for clients that CSM cannot see.
+func isExcepted(r api.Reason, except []string) bool {
+	if slices.Contains(except, r.Except) {
+		return true
+	}
+
+	switch r.Code {
+	case "links", "bundles", "seen":
+		return r.Except != "unseen" && slices.Contains(except, r.Code)
+	}
+	return false
 }

@@ -32,3 +32,24 @@ func TestTheRetireOfATakeOverSaysWhatIsLost(t *testing.T) {
 		t.Errorf("got %q, want %q in it", got, want)
 	}
 }
+
+func TestADryRunDoesNotRefuseWhatItsExceptionsWaive(t *testing.T) {
+	for name, c := range map[string]struct {
+		reason    api.Reason
+		except    string
+		isRefused bool
+	}{
+		"the client":        {api.Reason{Code: "clients", Except: "3f9a"}, "3f9a", false},
+		"another client":    {api.Reason{Code: "clients", Except: "3f9a"}, "77aa", true},
+		"all bundles":       {api.Reason{Code: "bundles", Except: "orders-1"}, "bundles", false},
+		"old connections":   {api.Reason{Code: "links", Node: "n1"}, "links", false},
+		"invisible clients": {api.Reason{Code: "seen", Except: "unseen"}, "seen", true},
+		"a stopped node":    {api.Reason{Code: "up", Node: "n1"}, "n1", true},
+	} {
+		plan := api.RetirePlan{Hash: strings.Repeat("0", 64), Reasons: []api.Reason{c.reason}}
+		text := rotationView{}.retireText(plan, []string{c.except})
+		if got := strings.Contains(text, "is refused"); got != c.isRefused {
+			t.Errorf("%s: got refused %t, want %t", name, got, c.isRefused)
+		}
+	}
+}
