@@ -62,7 +62,7 @@ scenario('legacy: an operator adopts a cluster, and a security officer confirms 
   await button(officer, 'Finish the take-over').waitFor(restarts)
   await look(officer, 'cluster-takeover')
   await submit(officer, 'Finish the take-over', { Reason })
-  await see(page.getByRole('table', { name: 'Recent changes' }), 'Done')
+  await page.getByRole('table', { name: 'Recent changes' }).getByText('Take-over').first().waitFor(restarts)
   await officer.context().close()
 })
 
@@ -132,6 +132,7 @@ scenario('shop: the operator secures a cluster', async () => {
   await protection('No default password').getByText('On, tested').waitFor(restarts)
   await button(verdict, 'Connect an application').waitFor(restarts)
   await see(port('own host'), '9042')
+  await see(page.getByRole('table', { name: 'Recent changes' }), 'Securing')
   await look(page, 'secure-done')
 })
 

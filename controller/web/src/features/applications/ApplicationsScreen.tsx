@@ -1,20 +1,38 @@
 import { Boxes } from 'lucide-react'
-import { api, useList } from '@/api'
+import { api, type Schemas, useList } from '@/api'
 import { useTenant } from '@/app/location'
+import { BundleStatus } from '@/features/bundles/BundleTable'
 import { useCan, useHolds } from '@/session/permissions'
-import { actorName } from '@/text/names'
+import { actorName, lastId } from '@/text/names'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { NameLink } from '@/ui/NameLink'
 import { Note, Page, Section } from '@/ui/Page'
+import { Time } from '@/ui/Time'
 import { ConnectApplication } from './ConnectApplication'
 import { RegisterApplication } from './EditApplication'
+import { standingOf } from './standing'
+
+type Application = Schemas['Application']
+
+const namesCell = ({ dns, ips }: Application) => [...(dns ?? []), ...(ips ?? [])].join(', ') || null
+const ownersCell = ({ owners }: Application) => owners?.map(actorName).join(', ')
 
 export default function ApplicationsScreen() {
   const tenant = useTenant()
   // A developer has the permission only on their own applications, and so not at all before the first.
   const enabled = useHolds(tenant)(api.listApplications)
   const applications = useList(api.listApplications, tenant, { enabled })
+  const bundles = useList(api.listBundles, tenant, {
+    whole: true,
+    follows: [`${tenant}/clusters`],
+    enabled: useHolds(tenant)(api.listBundles),
+  })
+  const bundlesOf = (name: string) =>
+    bundles.data?.filter(({ application }) => application && lastId(application) === lastId(name)) ?? []
+  const hasAllBundles = !!bundles.data && !bundles.hasMore
+  const hasNames = applications.data?.some(({ dns, ips }) => dns?.length || ips?.length)
+  const hasOwners = applications.data?.some(({ owners }) => owners?.length)
   const hint = useCan(api.createApplication, tenant)
     ? 'Connect one to a secured cluster. If it needs only certificates, register it.'
     : 'Ask an operator to register your application with you as its owner.'
@@ -41,8 +59,14 @@ export default function ApplicationsScreen() {
                 <Note>{description}</Note>
               </>
             ),
-            Names: ({ dns, ips }) => [...(dns ?? []), ...(ips ?? [])].join(', ') || null,
-            Owners: ({ owners }) => owners?.map(actorName).join(', '),
+            Bundles: ({ name }) => {
+              const { state, renewalDue } = standingOf(bundlesOf(name))
+              if (state) return <BundleStatus state={state} renewalDue={renewalDue} />
+              return hasAllBundles ? 'None' : null
+            },
+            Expires: ({ name }) => <Time value={standingOf(bundlesOf(name)).expireTime} />,
+            ...(hasNames ? { Names: namesCell } : {}),
+            ...(hasOwners ? { Owners: ownersCell } : {}),
           }}
         />
       </Section>

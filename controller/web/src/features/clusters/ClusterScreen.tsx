@@ -125,7 +125,7 @@ export default function ClusterScreen() {
       {(cluster || !query.error) && <Nodes cluster={name} nodes={nodes} />}
       {!protectionsLead && protections}
       {cluster && !!members?.length && <Gateways cluster={name} />}
-      <History changes={[...rollouts, ...rotations].filter(({ state }) => ended.includes(state))} />
+      <History changes={[...rollouts, ...rotations, ...migrations].filter(({ state }) => ended.includes(state))} />
     </Page>
   )
 }
