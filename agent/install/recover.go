@@ -97,7 +97,7 @@ func (i *Installer) Recover(ctx context.Context, site Site) (*Outcome, error) {
 func (t *transaction) resume(ctx context.Context, c course, disk pair, normal bool) (Outcome, error) {
 	t.exempt = true
 	interrupted := fault.New(fault.Unavailable, "interrupted", "the agent was stopped in the middle of the install").
-		Do("it is tried again with the next claim")
+		Do("the agent tries again with the next change")
 	switch c {
 	case forth:
 		t.changed = 1

@@ -32,7 +32,7 @@ func (t *transaction) shrinkFits(grows int, anchors []*x509.Certificate) error {
 	switch {
 	case p.Key != nil || p.givesBack() || grows > 0:
 		return fault.New(fault.Refused, "mixed-move", "trust would shrink while it grows or the leaf changes").
-			Do("first install, then retire the old CA by a move of its own")
+			Do("first install, then retire the old CA in a separate step")
 	case slices.ContainsFunc(p.Anchors, func(c *x509.Certificate) bool { return t.withdrawn(anchorID(c)) }):
 		return fault.New(fault.Refused, "bad-plan", "an anchor is both wanted and withdrawn").Do("ask for the current target")
 	}

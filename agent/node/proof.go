@@ -93,7 +93,7 @@ func notAsked(err error) error {
 		return err
 	}
 	return fault.Wrap(err, fault.Unavailable, "proof-not-asked", "failed to ask the controllers for a node that verifies this one").
-		Do("bring back a quorum of controllers (`csm status`); the move is then tried again by itself")
+		Do("bring back a quorum of controllers (`csm status`); the agent then tries again")
 }
 
 // probeNeighbours probes other nodes on request, one port at a time.

@@ -228,12 +228,12 @@ func TestWhyTellsWhatAnAgentHoldsAgainstItsMove(t *testing.T) {
 		&agentv1.ReportMoveRequest{Claim: c, Outcome: agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED, Store: m.store,
 			AfterSha256: m.store.LeafSha256,
 			Detail:      "trust-not-distributed: the truststore does not hold the CA"}))
-	if why := m.view().Why; !strings.Contains(why, "refused the move of store node") ||
+	if why := m.view().Why; !strings.Contains(why, "refused to change store node") ||
 		!strings.Contains(why, "trust-not-distributed: the truststore") {
 		t.Errorf("why: %q", why)
 	}
 	request()
-	if why := m.view().Why; !strings.Contains(why, "about to claim") {
+	if why := m.view().Why; !strings.Contains(why, "waiting for its agent to begin") {
 		t.Errorf("what was refused is no longer asked for, and why: %q", why)
 	}
 }

@@ -170,7 +170,7 @@ func Health(s Status, running bool, now time.Time) (Level, []Note) {
 		add(Yellow, "`csm status` shows it; it is lifted with `csm ... unfreeze`", "%s", s.Frozen)
 	}
 	if s.Unreported > 0 {
-		add(Yellow, "", "outcomes of moves that no controller has taken yet: %d", s.Unreported)
+		add(Yellow, "", "results of changes that no controller has received yet: %d", s.Unreported)
 	}
 	for _, st := range s.Stores {
 		storeHealth(st, s.Running || s.Starting, now, add)

@@ -23,7 +23,7 @@ import (
 var offlineRisks = []string{
 	"the recovery share opens every key of the system: with it, or with this machine's memory, an attacker can sign anything",
 	"no controller records this certificate: until its entry is imported it cannot be found, listed or revoked",
-	"no claim, no freeze and no proof by a neighbour protect the node: install the certificate yourself, and check that the node serves it",
+	"CSM checks no freeze, and no neighbour tests the node: install the certificate yourself, and check that the node serves it",
 }
 
 // backupRisk is the extra warning for signing from a backup, which may be out of date.

@@ -282,8 +282,12 @@ func waitForNode(s *cli.Session, name, store string, r api.Renewal) (api.Node, j
 	}
 	err := watchNode(ctx, s, name, generation, &n, &raw, func() error {
 		moved = moved || n.Claim != nil
-		line.Show("%s: %s", cli.Short(name), n.Why)
 		done, err := outcome(n, store, generation, moved)
+		if done && n.Why == nodehealth.AllWell {
+			line.Show("%s: renewed", cli.Short(name))
+		} else {
+			line.Show("%s: %s", cli.Short(name), n.Why)
+		}
 		if err == nil && done {
 			return cli.ErrDone
 		}

@@ -176,7 +176,7 @@ func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.P
 	}
 
 	if sum.Unpaged && sum.Nodes > 0 {
-		p.Add("alerts", "no channel would page anyone; see `csm notify create --help`")
+		p.Add("alerts", "not set up, or no channel works; see `csm notify create --help`")
 	}
 	p.Add("in progress", "%s", cmp.Or(describeWork(s, sum.Work), cli.NodesCell(c.Moving), "nothing"))
 	p.Add("problems", "%d", sum.Problems)

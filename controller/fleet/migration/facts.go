@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -118,8 +119,10 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 		switch r := &f.rolloutGates[i]; r.Code {
 		case "other-moves":
 			r.Message = resource.Short(r.Node) + " is on the move"
+			r.Shown.Code = wording.Changing
 		case "other-unproved":
 			r.Message = resource.Short(r.Node) + " has moved and is not proved"
+			r.Shown.Code = wording.Unverified
 		case memberDown:
 			r.Remedy = "start it; if it is gone for good, run `nodetool removenode`"
 			if r.Node != "" {

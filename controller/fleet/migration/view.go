@@ -14,6 +14,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
+// Title names the migration for its operator, who may have chosen it only as "Secure".
+func (m Migration) Title() string {
+	if m.Goal == Secure {
+		return "securing"
+	}
+	return "migration"
+}
+
 // Migration is a migration as operators see it.
 type Migration struct {
 	Name    string          `json:"name"`

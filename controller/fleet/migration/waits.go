@@ -30,7 +30,7 @@ func (m Migrations) Waits(ctx context.Context) (out []health.Condition, err erro
 
 func (m Migration) wait(now time.Time) (health.Condition, bool) {
 	if m.State == Paused {
-		return migrationPaused.On(m.Cluster, "the migration is paused until an operator resumes it: %s", m.Note).From(m.StateTime).
+		return migrationPaused.On(m.Cluster, "the %s is paused until an operator resumes it: %s", m.Title(), m.Note).From(m.StateTime).
 			Run("csm migration resume --reason ..."), true
 	}
 
@@ -47,6 +47,6 @@ func (m Migration) wait(now time.Time) (health.Condition, bool) {
 		return health.Condition{}, false
 	}
 
-	c := migrationWaits.On(m.Cluster, "the migration waits for an operator: %s", blocker.Message).From(m.progressTime)
+	c := migrationWaits.On(m.Cluster, "the %s waits for an operator: %s", m.Title(), blocker.Message).From(m.progressTime)
 	return blocker.Advise(c.WorstIf(!blocker.NeedsPerson), "csm migration status"), true
 }

@@ -92,7 +92,7 @@ func (n Node) explainClaim() string {
 		return ""
 	}
 
-	text := fmt.Sprintf("on the move since %s (claim of store %s, until %s)", formatTime(c.Opened), c.Store, formatTime(c.Expires))
+	text := fmt.Sprintf("changing store %s since %s, at most until %s", c.Store, formatTime(c.Opened), formatTime(c.Expires))
 	if !c.ReloadBy.IsZero() {
 		text += ": its files are written and wait for Cassandra's own look at them, at most until " + formatTime(c.ReloadBy)
 	}
@@ -127,6 +127,9 @@ func (n Node) hasPendingMove(now time.Time) bool {
 	})
 }
 
+// AllWell explains a node that needs nothing. Scripts compare with it.
+const AllWell = "as it should be"
+
 func (n Node) explainIdle(conditions []health.Condition, now time.Time) string {
 	switch proved := !slices.ContainsFunc(n.Stores, func(s Store) bool { return s.State != "proven" }); {
 	case n.hasPendingMove(now):
@@ -134,7 +137,7 @@ func (n Node) explainIdle(conditions []health.Condition, now time.Time) string {
 	case proved && n.Running && !n.Agent.Connected:
 		return cmp.Or(firstMessage(conditions), "as it should be at the last push")
 	case proved && n.Running:
-		return cmp.Or(firstMessage(conditions), "as it should be")
+		return cmp.Or(firstMessage(conditions), AllWell)
 	case proved:
 		return cmp.Or(firstMessage(conditions), "Cassandra was not running at the agent's last report")
 	case !n.Running:
@@ -167,15 +170,15 @@ func (n Node) explainWait(conditions []health.Condition, turn Turn, now time.Tim
 	case ordered >= 0:
 		return health.Qualify(n.Name, fmt.Sprintf("waits for a certificate from %[1]s; see `csm ca orders %[1]s`", n.Stores[ordered].OrderedFrom))
 	case turn.Unproved:
-		return "waits for " + resource.Short(turn.Node) + ", which has moved and is not proved"
+		return "waits for " + resource.Short(turn.Node) + ", whose new files no handshake has proved yet"
 	case turn.Node != "":
-		return "waits for " + resource.Short(turn.Node) + ", which is on the move"
+		return "waits for " + resource.Short(turn.Node) + ", which is changing its stores"
 	case refused >= 0:
 		s := n.Stores[refused]
-		return fmt.Sprintf("its agent refused the move of store %s at %s, and will retry: %s",
+		return fmt.Sprintf("its agent refused to change store %s at %s, and will retry: %s",
 			s.ID, formatTime(s.Failure.Time), s.Failure.Detail)
 	case !n.hasPendingMove(now):
 		return cmp.Or(firstMessage(conditions), "installed; a neighbour has not proved it yet")
 	}
-	return "the agent is about to claim its move"
+	return "waiting for its agent to begin"
 }

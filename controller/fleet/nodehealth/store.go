@@ -43,7 +43,7 @@ var (
 		Doc: "A store failed so often within a day that it is not retried."})
 	moveRefused = health.Define(health.Kind{Type: "move-refused", Scope: health.Node, Severity: health.Warning,
 		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true, Causes: []*health.Kind{health.LeafExpires},
-		Doc: "The agent refused a move for a reason that a retry cannot fix."})
+		Doc: "The agent refused a change for a reason that a retry cannot fix."})
 	renewalFails = health.Define(health.Kind{Type: "renewal-fails", Scope: health.Node, Severity: health.Warning,
 		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true,
 		Causes: []*health.Kind{health.LeafExpires}, Doc: "The last attempt to change a store failed before anything was written."})
@@ -158,7 +158,7 @@ func (n Node) moveConditions(s Store) (out []health.Condition) {
 		out = append(out, gaveUp.On(n.Name, "store %s failed %d times in a day, so it is not retried: %s", s.ID, f.Attempts, f.Detail).
 			Fix(again, "csm node renew "+n.shortName()))
 	case f.Outcome == "refused" && slices.Contains(permanentRefusals, f.Reason) && len(s.MissingNames) == 0:
-		out = append(out, moveRefused.On(n.Name, "its agent refused the move of store %s: %s", s.ID, f.Detail).
+		out = append(out, moveRefused.On(n.Name, "its agent refused to change store %s: %s", s.ID, f.Detail).
 			Fix(again, "csm node renew "+n.shortName()))
 	}
 

@@ -48,7 +48,7 @@ func withObstacles(reasons []Reason, kind string, obstacles map[string][]fleet.O
 	var first, rest []Reason
 	for _, r := range reasons {
 		if o := obstacleTo(kind, obstacles[r.Node]); o != nil && waitsForAgent(r) {
-			r.Obstacle, r.Message, r.Remedy = o.Code, resource.Short(r.Node)+" cannot move: "+o.Message, o.Remedy
+			r.Obstacle, r.Message, r.Remedy = o.Code, resource.Short(r.Node)+" is blocked: "+o.Message, o.Remedy
 		} else if r.Code == "frozen" && r.Node == "" && r.Until.IsZero() {
 			r.Obstacle = "frozen"
 		}

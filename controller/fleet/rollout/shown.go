@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -15,6 +16,12 @@ func Worded(cluster string, reasons []Reason) []Reason {
 	for i, r := range out {
 		if r.Remedy == remedies["busy"] {
 			r.Remedy = "wait: `nodetool netstats` shows it. A repair counts only until `csm system finalize-upgrade`"
+		}
+		switch r.Code {
+		case Aborting:
+			r.Remedy = "wait: the changes that have begun finish first"
+		case "agent":
+			r.Message = strings.Replace(r.Message, " cannot move: ", " is blocked: ", 1)
 		}
 		out[i].Message, out[i].Remedy = r.Shown.Or(r.Message), health.Qualify(cluster, r.Remedy)
 	}

@@ -23,7 +23,7 @@ func planObstacles(ctx context.Context, q state.Querier, now time.Time, p Rotati
 			continue
 		}
 		for _, o := range obstacles[node] {
-			r := Reason{Code: o.Code, Obstacle: o.Code, Node: shortName(node), Message: "cannot move: " + o.Message, Remedy: o.Remedy}
+			r := Reason{Code: o.Code, Obstacle: o.Code, Node: shortName(node), Message: "is blocked: " + o.Message, Remedy: o.Remedy}
 			switch {
 			case o.Code == nodehealth.NotTakenOver, o.Code == nodehealth.NamesRequired: // the rotation fixes the first; its risks list the second
 				continue

@@ -79,11 +79,15 @@ func (c *cause) paragraph() string {
 		}
 	}
 
+	relation := "result"
+	if first.Type == "cluster-unsafe" { // a verdict follows from the findings that it gathers
+		relation = "because"
+	}
 	for _, consequence := range c.consequences {
 		for i, f := range consequence.findings {
 			consequence.findings[i].Message = cmp.Or(f.Headline, f.Message)
 		}
-		add("thus", consequence.sentence())
+		add(relation, consequence.sentence())
 	}
 	add("next", first.Next)
 	add("read", first.Runbook)

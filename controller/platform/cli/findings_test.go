@@ -20,7 +20,7 @@ func TestOneCauseOnManyNodesIsOneParagraph(t *testing.T) {
 		api.DoctorFinding{Severity: "warning", Resource: "tenants/a/clusters/dev/nodes/n1", Subject: "dev/n1", Type: "held", Message: "it is held"})
 
 	const want = `warning  100 nodes of prod (n00,n01,n02,+97): it is held
-         thus: 100 nodes of prod (n00,n01,n02,+97), such as n00: days left: 0
+         result: 100 nodes of prod (n00,n01,n02,+97), such as n00: days left: 0
          next: release it
 warning  dev/n1: it is held
 `
@@ -36,7 +36,20 @@ func TestAStoppedClusterHidesTheRemediesOfItsConsequences(t *testing.T) {
 		{Severity: "warning", Resource: prod + "/database", CausedBy: "cassandra-stopped", Message: "no login", Next: "new password"},
 	}
 
-	const want = "warning  stopped\n         thus: no login\n         next: start it\n"
+	const want = "warning  stopped\n         result: no login\n         next: start it\n"
+	if got := strings.Join(CauseParagraphs(findings), ""); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+func TestAVerdictGivesItsFindingsAsReasons(t *testing.T) {
+	const dev = "tenants/a/clusters/dev"
+	findings := []api.DoctorFinding{
+		{Severity: "critical", Resource: dev, Type: "cluster-unsafe", Message: "not safe"},
+		{Severity: "warning", Resource: dev + "/nodes/n1", Type: "cql-plaintext", CausedBy: "cluster-unsafe", Message: "no TLS"},
+	}
+
+	const want = "critical not safe\n         because: no TLS\n"
 	if got := strings.Join(CauseParagraphs(findings), ""); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}

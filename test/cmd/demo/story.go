@@ -139,7 +139,7 @@ func (d *demo) renewWithoutLeader(ctx context.Context) error {
 	d.say("$ kill -9 %d    # %s, the leading controller", leader.Pid(), leader.Name)
 	leader.Kill()
 
-	if err := d.enter(ctx, "csm node renew shop/n1 --wait", `^shop/n1: as it should be`); err != nil {
+	if err := d.enter(ctx, "csm node renew shop/n1 --wait", `^shop/n1: renewed`); err != nil {
 		return err
 	}
 

@@ -140,7 +140,7 @@ scenario('shop: the protections are lowered, kept, tried and repaired', async ()
   await page.getByText('Change the protections').click()
   await submit(page, 'Lower', { 'Stop requiring': 'audit-log', Reason: 'test' })
   await submit(page, 'Keep the protections')
-  await submit(page, 'Try now')
+  await submit(page, 'Test now')
   await protection('Audit log').getByText('On, tested').waitFor(restarts)
 
   const file = nodes.shop.Config

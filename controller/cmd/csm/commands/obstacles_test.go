@@ -111,7 +111,7 @@ func TestABlockedStoreIsNamedByThePlanAndEndsTheWait(t *testing.T) {
 	})
 	u.explains(u.run("doctor"), remedy, "renews nothing")
 	u.explains(u.exits(9, u.run("node", "renew", "prod/n1", "--wait")), "waits for an operator", remedy)
-	u.explains(u.ok(u.run("rollout", "plan", "-c", "prod")), "prod/n2 cannot move", remedy)
+	u.explains(u.ok(u.run("rollout", "plan", "-c", "prod")), "prod/n2 is blocked", remedy)
 	u.begun("rollout")
 	u.explains(u.exits(9, u.run("rollout", "status", "-c", "prod", "--wait", "--timeout", "1m")), "waits for an operator", remedy)
 }

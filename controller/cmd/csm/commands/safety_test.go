@@ -89,13 +89,13 @@ func TestAClusterSaysWhenNoChannelWouldPage(t *testing.T) {
 	const create = "notify create system/pager --type webhook --url https://pager.invalid/ --secret-file "
 	secret := filepath.Join(t.TempDir(), "secret")
 	u.must(os.WriteFile(secret, []byte(rand.Text()+rand.Text()), 0o600))
-	u.prints(0, "cluster get prod", "no channel would page anyone")
+	u.prints(0, "cluster get prod", "not set up, or no channel works")
 
 	u.prints(0, create+secret+" --event certificate")
-	u.prints(0, "cluster get prod", "no channel would page anyone")
+	u.prints(0, "cluster get prod", "not set up, or no channel works")
 
 	u.prints(0, "notify rule add system/pager -c prod")
-	u.omits("cluster get prod", "no channel would page anyone")
+	u.omits("cluster get prod", "not set up, or no channel works")
 }
 
 func TestAClusterWithAnUntriedDefaultPasswordIsNotOK(t *testing.T) {

@@ -44,7 +44,7 @@ var migrationHalted = health.Define(health.Kind{Type: "migration-halted", Scope:
 func conditions(ctx context.Context, m migration.Migrations) (out []health.Condition, err error) {
 	halted, err := m.Halted(ctx)
 	for _, x := range halted {
-		out = append(out, migrationHalted.On(x.Cluster, "the migration has halted: %s", x.Note).From(x.StateTime).
+		out = append(out, migrationHalted.On(x.Cluster, "the %s has halted: %s", x.Title(), x.Note).From(x.StateTime).
 			Fix("see {}", "csm migration status"))
 	}
 	return out, err

@@ -127,7 +127,7 @@ func (w patchWriter) writePasses(passes []api.PlannedPass) error {
 		return err
 	}
 
-	w.Say("wrote the patches into %s; apply each only when the migration asks for it", w.dir)
+	w.Say("wrote the patches into %s; apply each only when CSM asks for it", w.dir)
 	for _, pass := range passes {
 		w.Say("  %s: %s", podconfig.PatchFile(pass.Number, false), pass.Title)
 	}

@@ -120,7 +120,7 @@ func picture(m api.Migration) ringview.View {
 	}
 	switch m.State {
 	case "running":
-		v.Leave = "Ctrl-C ends this view only; the migration goes on"
+		v.Leave = "Ctrl-C ends this view only; the run goes on"
 		if m.Secure != nil && !m.Back {
 			v.Leave += " until it needs your passwords"
 		}

@@ -36,7 +36,7 @@ func (p RolloutPath) name() string { return p.ClusterPath.Name() + "/rollouts/" 
 type RolloutBody struct {
 	Kind           string    `json:"kind,omitempty" enum:"renew,trust,leaf,shrink,back" doc:"default renew; the others are steps of a rotation"`
 	Nodes          []string  `json:"nodes,omitempty" maxItems:"1000" doc:"short names; each node that can when empty"`
-	Width          int       `json:"width,omitempty" minimum:"0" maximum:"64" doc:"nodes of a wave that may be on the move at once; default 1"`
+	Width          int       `json:"width,omitempty" minimum:"0" maximum:"64" doc:"nodes of a wave that may change at once; default 1"`
 	MaxUnavailable int       `json:"maxUnavailable,omitempty" minimum:"0" maximum:"1000" doc:"members that may be down or unproved while further nodes begin; default 0"`
 	Canary         *int      `json:"canary,omitempty" minimum:"0" maximum:"1000" doc:"nodes of the first wave; default 1"`
 	Bake           string    `json:"bake,omitempty" doc:"rest between waves; default 1m" example:"10m"`
@@ -147,7 +147,7 @@ func (s *api) rollouts() {
 		}) (*rest.One[Rollout], error) {
 			return s.startRollout(ctx, in.Name(), in.Body)
 		})
-	s.rolloutVerb(rollout.Pause, "Let no further node begin; what is on the move ends")
+	s.rolloutVerb(rollout.Pause, "Let no further node begin; changes that have begun finish")
 	s.rolloutVerb(rollout.Resume, "Let a paused or halted rollout go on; what failed is tried again")
 	s.rolloutVerb(rollout.AbortIt, "End a rollout: what has not begun is taken back, what moved stays")
 	s.rolloutVerb(rollout.Rollback,

@@ -23,7 +23,7 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("rollout", "Change the nodes of a cluster in waves", rolloutPlan(a), rolloutStart(a), rolloutStatus(a),
 		rolloutExplain(a), rolloutList(a),
-		rolloutVerb(a, "pause", "Let no further node begin; what is on the move ends", "  csm rollout pause --reason 'pager went off'"),
+		rolloutVerb(a, "pause", "Let no further node begin; changes that have begun finish", "  csm rollout pause --reason 'pager went off'"),
 		rolloutVerb(a, "resume", "Let a paused or halted rollout go on; what failed is tried again",
 			"  csm rollout resume --reason 'disk of n3 is replaced' --wait"),
 		rolloutVerb(a, "abort", "End a rollout: what has not begun is taken back, what moved stays",

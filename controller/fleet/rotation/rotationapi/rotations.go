@@ -153,7 +153,7 @@ func (s *api) rotations() {
 		}) (*rest.One[Rotation], error) {
 			return s.startRotation(ctx, in.TrustDomainPath, in.Body)
 		})
-	s.rotationVerb("pause", "Let no further node begin; what is on the move ends")
+	s.rotationVerb("pause", "Let no further node begin; changes that have begun finish")
 	s.rotationVerb("resume", "Let a paused or halted rotation go on")
 	s.rotationVerb("rollback", "Turn round: leaves of the CA before again, then the new anchors go. Until the retire begins")
 	s.operatorRoutes(tags, base+"/{rotation}")

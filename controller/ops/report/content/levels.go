@@ -75,6 +75,6 @@ func (r Reader) ServiceLevels(ctx context.Context, month string) (*document.Docu
 			figure("Renewals", clusters.Renewals, ""), figure("Failed renewals", clusters.FailedRenewals, document.Bad)}},
 		{Title: "Controllers and clusters", Table: table, Text: []string{"The controllers are available while they can write. " +
 			"A cluster's figure is the time in which its stores held a valid certificate from CSM. " +
-			"A renewal lasts from its claim to its proof."}},
+			"A renewal lasts from its start to the handshake that proves it."}},
 	}}, err
 }

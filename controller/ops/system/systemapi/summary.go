@@ -140,7 +140,7 @@ func (s *api) workByCluster(ctx context.Context) (map[string][]summary.ClusterWo
 		return nil, fmt.Errorf("list migrations: %w", err)
 	}
 	for _, m := range migrations {
-		add(m.Cluster, m.Name, "migration", m.State, m.CreateTime)
+		add(m.Cluster, m.Name, m.Title(), m.State, m.CreateTime)
 	}
 	return work, nil
 }

@@ -41,7 +41,8 @@ export function endangered(name: string): string {
 /** A plan as a heading, such as "Retire: rotation of prod" or "Set approval rules". */
 export function planTitle({ verb, name }: { verb: string; name: string }): string {
   const work = ['rotation', 'rollout', 'migration'].find((kind) => ancestor(name, `${kind}s`))
-  if (work && name.startsWith('tenants/')) return `${label(verb)}: ${work} of ${endangered(name)}`
+  const noun = work === 'migration' ? 'run on' : `${work} of`
+  if (work && name.startsWith('tenants/')) return `${label(verb)}: ${noun} ${endangered(name)}`
   const short = shortName(name)
   return `${label(verb)} ${ancestor(name, short) === name ? label(short).toLowerCase() : short}`
 }

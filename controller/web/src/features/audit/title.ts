@@ -10,8 +10,8 @@ const exceptions: Record<string, string> = {
   'backup.record': 'State of a backup',
   'freeze.alarm': 'Alarm about a freeze',
   'finding.digest': 'Digest of findings',
-  'migration.roles': 'Migration of roles',
-  'move.store': 'Move of a store',
+  'migration.roles': 'Database roles set',
+  'move.store': 'Change of a store',
   'notification.heartbeat': 'Heartbeat',
 }
 

@@ -19,7 +19,7 @@ export default function AuthoritiesScreen() {
   const tenant = useTenant()
   const authorities = useList(api.listAuthorities, tenant, { query: { pageSize: 1000 } })
   const hint = (
-    <Prose text="Create one, or import the CA that your cluster uses today. See docs/guides/authorities.md" />
+    <Prose text="Create one, or import the CA that your cluster uses today. See docs/guides/company-ca.md" />
   )
   return (
     <Page

@@ -69,7 +69,7 @@ function Versions({ bundle }: { bundle: Bundle }) {
   return (
     <Section
       title="Versions"
-      description="Each version can be downloaded once. One that waits a day for that ends unused."
+      description="Each version can be downloaded once. Download it within 24 hours."
     >
       <DataTable
         label="Versions"

@@ -97,8 +97,8 @@ function Figures({ summary }: { summary: Summary }) {
       {work && <span>In progress: {describeWork(summary)}</span>}
       {unpaged && (
         <span data-tone="warn">
-          <BellOff size={15} /> No channel would page anyone.{' '}
-          {seesChannels && <NameLink name={`${tenant}/channels`}>Add one</NameLink>}
+          <BellOff size={15} /> Alerts are not set up, or no channel works.{' '}
+          {seesChannels && <NameLink name={`${tenant}/channels`}>Add a channel</NameLink>}
         </span>
       )}
     </Group>

@@ -70,7 +70,7 @@ export default function PushScreen() {
   const targets = useList(api.listPushTargets, cluster, { follows: [cluster] })
   const none = !targets.data?.length
   const hint = (
-    <Prose text="Run `csm node push setup`, then `csm node push add` for each node. See docs/guides/push.md" />
+    <Prose text="Run `csm node push setup`, then `csm node push add` for each node. See docs/guides/agent.md#run-the-agent-over-ssh" />
   )
   return (
     <Page

@@ -11,7 +11,7 @@ export default function ForecastsScreen() {
   return (
     <Page
       title="Forecasts"
-      description={<Prose text="What happens if nothing changes. The methods are in docs/guides/forecasts.md" />}
+      description={<Prose text="What happens if nothing changes. See docs/guides/operations.md#forecasts" />}
       actions={
         <ChoiceFilter
           param="days"

@@ -44,7 +44,7 @@ export function MigrationPlan({
   if (secure?.securedBy)
     return (
       <>
-        <Notice tone="idle" title="Nothing is missing from these stages. “Try now” tests the protections again" />
+        <Notice tone="idle" title="Nothing is missing from these stages. “Test now” checks the protections again" />
         <Findings findings={secure.warnings?.map((message) => ({ message }))} />
       </>
     )

@@ -1,5 +1,6 @@
 import { Stack, Title } from '@mantine/core'
 import { api, type Schemas } from '@/api'
+import { titleOf } from '@/features/clusters/changes'
 import { type Step, Steps } from '@/features/clusters/Steps'
 import type { Word } from '@/text/command'
 import { count, duration, exactTime, splitList } from '@/text/format'
@@ -29,7 +30,7 @@ const verbs = [
     label: 'Resume',
     operation: api.resumeMigration,
     offered: ({ state }: Migration) => state !== 'running',
-    effect: 'The migration continues with the next node.',
+    effect: 'The run continues with the next node.',
   },
   {
     verb: 'back',
@@ -43,7 +44,7 @@ const verbs = [
     label: 'Abort',
     operation: api.abortMigration,
     offered: ({ state }: Migration) => state !== 'running',
-    effect: 'The migration ends, and each node stays as it is.',
+    effect: 'The run ends, and each node stays as it is.',
   },
 ] as const
 
@@ -58,17 +59,10 @@ const phaseTones: Record<Schemas['MigrationNode']['phase'], Tone> = {
 
 /** A migration that is under way: its passes, each node's links, and the clients that still use plaintext. */
 export function MigrationProgress({ migration }: { migration: Migration }) {
+  const title = titleOf(migration)
   return (
     <Section
-      title={
-        migration.goal === 'restart'
-          ? 'Rolling restart'
-          : migration.back
-            ? 'Migration, going back'
-            : migration.secure
-              ? 'Securing'
-              : 'Migration'
-      }
+      title={migration.back ? `${title}, going back` : title}
       description={
         <>
           {migration.reason} · started by {actorName(migration.creator)} <Time value={migration.createTime} />
@@ -91,7 +85,7 @@ export function MigrationProgress({ migration }: { migration: Migration }) {
               small
               hidden={!offered(migration)}
               danger={verb === 'back' || verb === 'abort'}
-              title={`${label}: migration`}
+              title={`${label}: ${title}`}
               description={effect}
               fields={[reasonField]}
               body={({ reason = '' }) => ({ reason })}
@@ -157,7 +151,7 @@ function AllowClients({ migration: { name, cluster, awaits, plaintextClients } }
       small
       danger
       hidden={!awaits?.some(({ except }) => except)}
-      description="The migration goes on without these clients, and they may lose access."
+      description="The run goes on without these clients, and they may lose access."
       fields={[
         {
           key: 'clients',

@@ -90,8 +90,8 @@ function TryNow({ status: { cluster, protections } }: { status: Schemas['Cluster
     <Action
       operation={api.proveProtections}
       name={cluster}
-      label="Try now"
-      description="Each agent tries the required protections on its own node."
+      label="Test now"
+      description="Each agent tests the required protections on its own node."
       small
       hidden={!protections?.some(({ required }) => required)}
       command={() => ['protection', 'prove', lastId(cluster)]}

@@ -143,7 +143,7 @@ export function Secure({ cluster, primary }: { cluster: string; primary?: boolea
       primary={primary}
       small={!primary}
       title={`Secure ${lastId(cluster)}`}
-      description="CSM waits for each client that a stage would cut off, and twice for you, to set and confirm the passwords. See docs/guides/secure.md"
+      description="CSM pauses for clients that would lose access. It asks you to save new passwords, and later to confirm them. See docs/guides/secure.md"
       fields={[
         { key: 'quiet', ...watching, input: (value, onChange) => <WatchInput {...{ cluster, value, onChange }} /> },
         paceField,

@@ -126,7 +126,7 @@ export function CreateChannel({ tenant }: { tenant: string }) {
       label="Add a channel"
       icon={Plus}
       small
-      description={`${tenant && 'A tenant’s channel reaches only allowed destinations. '}For the form of each URL, see docs/guides/channels.md`}
+      description={`${tenant && 'A tenant’s channel reaches only allowed destinations. '}For the form of each URL, see docs/guides/notifications.md#channels`}
       fields={[
         { key: 'id', label: 'Name', required: true, half: true },
         { key: 'type', label: 'Type', choices: channelTypes, half: true },

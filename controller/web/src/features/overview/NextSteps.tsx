@@ -133,12 +133,13 @@ export function Advice({ finding, consequences = [], said }: AdviceProps) {
       </Text>
     ))
   const shown = byHand && !(remedy && next?.startsWith('csm'))
+  const relation = finding.type === 'cluster-unsafe' ? 'Because of' : 'As a result,'
   const details = [
     !said.includes(message) && <Line key="message" subject={subject} text={message} />,
     ...groupBy(consequences, kindOf).map(([kind, [first, ...others]]) => (
       <Line
         key={kind}
-        subject={`As a result, ${first.subject}${others.length > 0 ? ` and ${others.length} more` : ''}`}
+        subject={`${relation} ${first.subject}${others.length > 0 ? ` and ${others.length} more` : ''}`}
         text={first.message}
       />
     )),

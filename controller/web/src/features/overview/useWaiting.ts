@@ -24,7 +24,7 @@ const listedInDetail = ['approval-pending', 'approval-unused', 'join-pending', '
 function taskOf({ resource = '', message, waitsFor = '', command }: Schemas['DoctorFinding'], tenant: string): Task {
   const cluster = ancestor(resource, 'clusters')
   const [noun = ''] = waitsFor.split(':')
-  const process = label(noun)
+  const process = noun === 'migration' ? 'Security change' : label(noun)
   const ca = /csm ca (?:orders|answer) (\S+)/.exec(command?.line ?? '')?.[1]
   if (ca)
     return {

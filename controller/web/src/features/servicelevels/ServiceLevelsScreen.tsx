@@ -62,7 +62,7 @@ export default function ServiceLevelsScreen() {
     <Page
       title="Service levels"
       description={
-        <Prose text="Availability and time to renew, by UTC month. The terms are defined in docs/guides/service-levels.md" />
+        <Prose text="Availability and time to renew, by UTC month. The terms are defined in docs/guides/monitoring.md#service-levels" />
       }
       actions={filters}
     >

@@ -21,7 +21,7 @@ const rules: [command: string, label: string, operation: Operation, scope: Scope
   ['protection repair', 'Repair the files', api.repairProtections, 'cluster'],
   ['protection keep', 'Keep the protections', api.keepProtections, 'cluster'],
   ['protection accept', 'Accept the port', api.acceptPort, 'cluster'],
-  ['protection prove', 'Try now', api.proveProtections, 'cluster'],
+  ['protection prove', 'Test now', api.proveProtections, 'cluster'],
   ['protection dismiss', 'Dismiss the notice', api.dismissReopenings, 'cluster'],
   ['cluster join-command', 'Add nodes', api.createJoinToken, 'cluster'],
   ['cluster unfreeze', 'Unfreeze the cluster', api.unfreezeCluster, 'cluster'],
