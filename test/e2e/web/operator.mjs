@@ -62,7 +62,7 @@ scenario('legacy: an operator adopts a cluster, and a security officer confirms 
   await button(officer, 'Finish the take-over').waitFor(restarts)
   await look(officer, 'cluster-takeover')
   await submit(officer, 'Finish the take-over', { Reason })
-  await see(page.getByRole('table', { name: 'Recent changes' }), 'Done')
+  await page.getByRole('table', { name: 'Recent changes' }).getByText('Take-over').first().waitFor(restarts)
   await officer.context().close()
 })
 
@@ -96,7 +96,7 @@ scenario('shop: the operator secures a cluster', async () => {
   await addCluster('shop', `n1 ${nodes.shop.Address}`, 'restart')
   await eventually(async () => !(await admin(`${tenant}/clusters/shop/migrations:planSecure`, {})).blockers?.length)
   await see(verdict, 'Open to anyone')
-  await see(port('Anyone on the network'), '9042')
+  await see(port('own host'), '9042') // the node listens on loopback
   await look(page, 'cluster-plain')
   await see(await act(page, 'Secure', { Watch: '0s', Reason }, 'Show the plan'), 'each restart is an outage')
   await look(page, 'secure-plan')
@@ -131,7 +131,8 @@ scenario('shop: the operator secures a cluster', async () => {
   await confirm(page)
   await protection('No default password').getByText('On, tested').waitFor(restarts)
   await button(verdict, 'Connect an application').waitFor(restarts)
-  await see(port('Clients with a certificate'), '9042')
+  await see(port('own host'), '9042')
+  await see(page.getByRole('table', { name: 'Recent changes' }), 'Securing')
   await look(page, 'secure-done')
 })
 
@@ -139,7 +140,7 @@ scenario('shop: the protections are lowered, kept, tried and repaired', async ()
   await page.getByText('Change the protections').click()
   await submit(page, 'Lower', { 'Stop requiring': 'audit-log', Reason: 'test' })
   await submit(page, 'Keep the protections')
-  await submit(page, 'Try now')
+  await submit(page, 'Test now')
   await protection('Audit log').getByText('On, tested').waitFor(restarts)
 
   const file = nodes.shop.Config
