@@ -4364,8 +4364,22 @@ components:
           examples:
             - cassandra-env.sh
           type: string
+        lost:
+          description: titles of the required protections of this port that some node lacks
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         message:
           type: string
+        needs:
+          description: 'what every node asks of a client of a main port: certificate, login, or both'
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         nodes:
           items:
             type: string
@@ -16801,7 +16815,7 @@ components:
           format: date-time
           type: string
         width:
-          description: nodes of a wave that may be on the move at once; default 1
+          description: nodes of a wave that may change at once; default 1
           format: int64
           maximum: 64
           minimum: 0
@@ -16883,7 +16897,7 @@ components:
           format: date-time
           type: string
         width:
-          description: nodes of a wave that may be on the move at once; default 1
+          description: nodes of a wave that may change at once; default 1
           format: int64
           maximum: 64
           minimum: 0
@@ -39043,7 +39057,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: Let no further node begin; what is on the move ends
+      summary: Let no further node begin; changes that have begun finish
       tags:
         - rollouts
       x-csm-permission: rollout:pause
@@ -45414,7 +45428,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: Let no further node begin; what is on the move ends
+      summary: Let no further node begin; changes that have begun finish
       tags:
         - rotations
       x-csm-permission: rotation:pause

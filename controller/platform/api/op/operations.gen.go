@@ -1895,7 +1895,7 @@ func ExplainRollout(name string) Request[api.Explanation] {
 	return request[api.Explanation]("GET", named(name, ":explain", "tenants/{tenant}/clusters/{cluster}/rollouts/{rollout}"), nil, nil)
 }
 
-// PauseRollout: Let no further node begin; what is on the move ends.
+// PauseRollout: Let no further node begin; changes that have begun finish.
 func PauseRollout(name string, body api.PauseRolloutRequest) Request[api.Rollout] {
 	return request[api.Rollout]("POST", named(name, ":pause", "tenants/{tenant}/clusters/{cluster}/rollouts/{rollout}"), body, nil)
 }
@@ -2571,7 +2571,7 @@ func GetRotation(name string) Request[api.Rotation] {
 	return request[api.Rotation]("GET", named(name, "", "tenants/{tenant}/trustDomains/{trustDomain}/rotations/{rotation}"), nil, nil)
 }
 
-// PauseRotation: Let no further node begin; what is on the move ends.
+// PauseRotation: Let no further node begin; changes that have begun finish.
 func PauseRotation(name string, body api.RotationControl) Request[api.Rotation] {
 	return request[api.Rotation]("POST", named(name, ":pause", "tenants/{tenant}/trustDomains/{trustDomain}/rotations/{rotation}"), body, nil)
 }

@@ -1819,7 +1819,7 @@ func (m Methods) ExplainRollout(ctx context.Context, tenant, cluster, rollout st
 	return callJSON[Explanation](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/rollouts/%s:explain", tenant, cluster, rollout), nil, opts)
 }
 
-// PauseRollout: Let no further node begin; what is on the move ends.
+// PauseRollout: Let no further node begin; changes that have begun finish.
 func (m Methods) PauseRollout(ctx context.Context, tenant, cluster, rollout string, body PauseRolloutRequest, opts ...option.Option) (*Rollout, error) {
 	return callJSON[Rollout](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/rollouts/%s:pause", tenant, cluster, rollout), body, opts)
 }
@@ -2454,7 +2454,7 @@ func (m Methods) GetRotation(ctx context.Context, tenant, trustDomain, rotation 
 	return callJSON[Rotation](ctx, m, "GET", fillPath("/v1/tenants/%s/trustDomains/%s/rotations/%s", tenant, trustDomain, rotation), nil, opts)
 }
 
-// PauseRotation: Let no further node begin; what is on the move ends.
+// PauseRotation: Let no further node begin; changes that have begun finish.
 func (m Methods) PauseRotation(ctx context.Context, tenant, trustDomain, rotation string, body RotationControl, opts ...option.Option) (*Rotation, error) {
 	return callJSON[Rotation](ctx, m, "POST", fillPath("/v1/tenants/%s/trustDomains/%s/rotations/%s:pause", tenant, trustDomain, rotation), body, opts)
 }

@@ -963,7 +963,9 @@ type ClusterPort struct {
 	Accepted bool     `json:"accepted"`      // an operator has accepted it, so it raises no condition
 	Access   string   `json:"access"`        // what a client without a login gets: open, unknown, read-only, guarded, main or local
 	File     string   `json:"file,omitzero"` // the port is not open yet; this file opens it at the next start
+	Lost     []string `json:"lost,omitzero"` // titles of the required protections of this port that some node lacks
 	Message  string   `json:"message"`
+	Needs    []string `json:"needs,omitzero"` // what every node asks of a client of a main port: certificate, login, or both
 	Nodes    []string `json:"nodes"`
 	Port     int64    `json:"port"`             // 0 if the option that would open it gives no number
 	Reach    string   `json:"reach,omitzero"`   // who gets through, on the node where that is easiest (known values: anyone, unknown, metrics, credentials, nodes, local)
@@ -3710,7 +3712,7 @@ type RolloutBody struct {
 	MaxUnavailable *int64    `json:"maxUnavailable,omitzero"` // members that may be down or unproved while further nodes begin; default 0
 	Nodes          []string  `json:"nodes,omitzero"`          // short names; each node that can when empty
 	StartTime      time.Time `json:"startTime,omitzero"`      // no node begins before
-	Width          *int64    `json:"width,omitzero"`          // nodes of a wave that may be on the move at once; default 1
+	Width          *int64    `json:"width,omitzero"`          // nodes of a wave that may change at once; default 1
 	Windows        []string  `json:"windows,omitzero"`        // nodes begin only then, UTC
 }
 
@@ -3725,7 +3727,7 @@ type RolloutStart struct {
 	PlanHash       string    `json:"planHash"`                // of rollouts:plan for the same body
 	Reason         string    `json:"reason"`
 	StartTime      time.Time `json:"startTime,omitzero"` // no node begins before
-	Width          *int64    `json:"width,omitzero"`     // nodes of a wave that may be on the move at once; default 1
+	Width          *int64    `json:"width,omitzero"`     // nodes of a wave that may change at once; default 1
 	Windows        []string  `json:"windows,omitzero"`   // nodes begin only then, UTC
 }
 

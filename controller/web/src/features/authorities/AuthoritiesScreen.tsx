@@ -18,9 +18,7 @@ import { SetSigner } from './Signer'
 export default function AuthoritiesScreen() {
   const tenant = useTenant()
   const authorities = useList(api.listAuthorities, tenant, { query: { pageSize: 1000 } })
-  const hint = (
-    <Prose text="Create one, or import the CA that your cluster uses today. See docs/guides/company-ca.md" />
-  )
+  const hint = <Prose text="Create one, or import the CA that your cluster uses today. See docs/guides/company-ca.md" />
   return (
     <Page
       title="Authorities"

@@ -67,10 +67,7 @@ export default function BundleScreen() {
 
 function Versions({ bundle }: { bundle: Bundle }) {
   return (
-    <Section
-      title="Versions"
-      description="Each version can be downloaded once. Download it within 24 hours."
-    >
+    <Section title="Versions" description="Each version can be downloaded once. Download it within 24 hours.">
       <DataTable
         label="Versions"
         rows={[...(bundle.versions ?? [])].reverse()}
