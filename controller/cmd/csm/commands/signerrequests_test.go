@@ -193,7 +193,7 @@ func TestTheRemedyForAnExpiringCompanyRootWorks(t *testing.T) {
 	t.Parallel()
 	n := newOrderingNode(newUser(t), "person")
 	life := n.w.Log.Clock.Until(n.root.Certificate.NotAfter)
-	ending := signertest.NewRoot(t, "Ending", n.w.Log.Clock.Now().Add(20*24*time.Hour-life))
+	ending := signertest.NewRoot(t, "Ending", n.w.Log.Clock.Now().Add(40*24*time.Hour-life))
 	n.prints(0, "ca set-signer old --signer person --root "+n.file("old.pem", string(certificate.EncodePEM(ending.Certificate))))
 	n.confirms("cluster set-cql-ca prod --ca old --reason test")
 	aboutRoot := func() string { return n.find(`(csm ca set-signer NEW .*?SIGNER|$)`, n.run("doctor", "-o", "json").out) }
