@@ -66,7 +66,7 @@ func (m *Manifest) WithAgent(a Agent) (*Manifest, error) {
 			put(submapping(o, "data"), "agent.yaml", text(string(config)))
 			objects = append(objects, o)
 		}
-		if m.account() == "" {
+		if m.account() == "" && !m.defines("ServiceAccount", defaultAccount, namespace) {
 			objects = append(objects, object("ServiceAccount", defaultAccount, namespace))
 		}
 	}
@@ -74,6 +74,14 @@ func (m *Manifest) WithAgent(a Agent) (*Manifest, error) {
 	out := m.With(m.agentPatch(a.Image, configMap))
 	out.documents = slices.Insert(out.documents, slices.Index(out.documents, out.resource), objects...)
 	return out, nil
+}
+
+// defines reports whether the file has an object. A second one of that name would replace it.
+func (m *Manifest) defines(kind, name, namespace string) bool {
+	return slices.ContainsFunc(m.documents, func(o *yaml.Node) bool {
+		isNamesake := textAt(o, "kind") == kind && textAt(o, "metadata.name") == name
+		return isNamesake && cmp.Or(textAt(o, "metadata.namespace"), m.Namespace) == namespace
+	})
 }
 
 func (a Agent) config() ([]byte, error) {

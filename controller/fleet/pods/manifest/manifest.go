@@ -1,7 +1,7 @@
 // Package manifest computes merge patches (RFC 7386) for the resources of cass-operator and K8ssandra.
 //
 // A merge patch replaces a list as a whole, so each patch is made from the user's own manifest. The package refuses a manifest in which
-// another setting would override the patch. It is pure: it never talks to Kubernetes.
+// another setting would override the patch, or of which it would change another value. It is pure: it never talks to Kubernetes.
 package manifest
 
 import (
@@ -71,9 +71,9 @@ func errManifest(remedy, format string, args ...any) error {
 
 // Read parses YAML or JSON.
 func Read(data []byte) (*Manifest, error) {
-	documents, err := readDocuments(data)
+	documents, err := readObjects(data)
 	if err != nil {
-		return nil, errManifest("correct the file", "the manifest is not valid YAML: %v", err)
+		return nil, err
 	}
 
 	resources := slices.DeleteFunc(slices.Clone(documents), func(d *yaml.Node) bool {
@@ -96,6 +96,29 @@ func Read(data []byte) (*Manifest, error) {
 		}
 	}
 	return m, m.check()
+}
+
+// readObjects refuses a file that Kubernetes reads with other values than this package does.
+func readObjects(data []byte) (objects []*yaml.Node, _ error) {
+	documents, err := readDocuments(data)
+	if err != nil {
+		return nil, errManifest("correct the file", "the manifest is not valid YAML: %v", err)
+	}
+	values, err := kubernetesValues(data)
+	if err != nil {
+		return nil, errManifest("correct the file", "Kubernetes cannot read the manifest: %v", err)
+	}
+	if len(values) != len(documents) {
+		return nil, errChanged("the number of objects")
+	}
+
+	for i, document := range documents {
+		if err := checkMeaning(document, values[i]); err != nil {
+			return nil, err
+		}
+		objects = append(objects, objectsOf(document)...)
+	}
+	return objects, nil
 }
 
 func readDocuments(data []byte) (documents []*yaml.Node, _ error) {
@@ -122,7 +145,7 @@ func readDocuments(data []byte) (documents []*yaml.Node, _ error) {
 
 		root := expand(document.Content[0])
 		root.HeadComment = cmp.Or(document.HeadComment, root.HeadComment)
-		documents = append(documents, objectsOf(root)...)
+		documents = append(documents, root)
 	}
 }
 
