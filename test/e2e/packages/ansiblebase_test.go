@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
-	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	compiled "github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
@@ -110,7 +110,7 @@ func TestTheCollectionSetsASigner(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(hosts.Release)
-	plane, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: programs.Dir(t), Host: hosts.Host,
+	plane, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: compiled.Dir(t), Host: hosts.Host,
 		Regions: []string{"eu"}, Root: "lab"})
 	if plane != nil {
 		t.Cleanup(plane.Stop)
@@ -120,7 +120,7 @@ func TestTheCollectionSetsASigner(t *testing.T) {
 	}
 
 	csm := fmt.Sprintf("env CSM_CONFIG=%s/csm.yaml CSM_SERVER=%s CSM_CA_PIN=%s CSM_CERT=%s CSM_KEY=%[4]s %s/csm --output json", c.dir,
-		plane.Controllers[0].IP, plane.API.Pin, plane.AdminFile, programs.Dir(t))
+		plane.Controllers[0].IP, plane.API.Pin, plane.AdminFile, compiled.Dir(t))
 	c.run("sh", "-c", csm+" cluster create prod --ca root")
 	c.write("root.pem", string(certificate.EncodePEM(signertest.NewRoot(t, "Company", time.Now()).Certificate)))
 	variables := fmt.Sprintf("csm_cli: %q\ncsm_admin_host: localhost\ncsm_cluster: prod\n", csm) +

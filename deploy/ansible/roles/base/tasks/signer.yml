@@ -14,17 +14,20 @@
 - name: Let your CA sign for the CQL ports
   delegate_to: "{{ csm_admin_host }}"
   vars:
-    csm_root_file: "{{ lookup('ansible.builtin.file', csm_cql_ca.root) }}"
-    csm_set_signer: >-
-      {{ csm_cli }} ca set-signer {{ csm_cql_ca.name | quote }} --root - --signer {{ csm_cql_ca.signer | quote }}
-      --reason {{ csm_cql_ca.reason | quote }} --subject={{ csm_cql_ca.subject | default('') | quote }}
-      --algorithm={{ csm_cql_ca.algorithm | default('') | quote }} --dns-only={{ csm_cql_ca.dns_only | default(false) | bool }}
-      --allow-weak={{ csm_cql_ca.allow_weak | default(false) | bool }}
-      {% for name in csm_cql_ca.allow_names | default([]) %} --allow-name={{ name | quote }}{% endfor %}
-    csm_tenant_path: /v1/tenants/{{ csm_tenant }}
+    csm_authority: /v1/tenants/{{ csm_tenant }}/authorities/{{ csm_cql_ca.name }}
+    csm_signer_settings:
+      root: "{{ lookup('ansible.builtin.file', csm_cql_ca.root) }}"
+      signer: "{{ csm_cql_ca.signer }}"
+      reason: "{{ csm_cql_ca.reason }}"
+      subject: "{{ csm_cql_ca.subject | default('') }}"
+      keyAlgorithm: "{{ csm_cql_ca.algorithm | default('P-384') }}"
+      dnsOnly: "{{ csm_cql_ca.dns_only | default(false) | bool }}"
+      allowWeak: "{{ csm_cql_ca.allow_weak | default(false) | bool }}"
+      allowNames: "{{ csm_cql_ca.allow_names | default([]) }}"
+    csm_set_signer: "{{ csm_cli }} api POST {{ csm_authority | quote }}:setSigner --file -"
   block:
     - name: Read the signer
-      ansible.builtin.command: "{{ csm_cli }} api GET {{ csm_tenant_path | quote }}/authorities/{{ csm_cql_ca.name | quote }}/signer"
+      ansible.builtin.command: "{{ csm_cli }} api GET {{ csm_authority | quote }}/signer"
       register: csm_signer_present
       failed_when: csm_signer_present.rc not in [0, 4]
       changed_when: false
@@ -33,13 +36,13 @@
     - name: Ask how CSM would store the settings
       ansible.builtin.command:
         cmd: "{{ csm_set_signer }} --dry-run"
-        stdin: "{{ csm_root_file }}"
+        stdin: "{{ csm_signer_settings | to_json }}"
       register: csm_signer_wanted
       changed_when: false
       check_mode: false
 
     - name: Read the CA of the CQL ports
-      ansible.builtin.command: "{{ csm_cli }} api GET {{ csm_tenant_path | quote }}/clusters/{{ csm_cluster | quote }}/cqlAuthority"
+      ansible.builtin.command: "{{ csm_cli }} api GET /v1/tenants/{{ csm_tenant | quote }}/clusters/{{ csm_cluster | quote }}/cqlAuthority"
       register: csm_cql_ca_present
       changed_when: false
       check_mode: false
@@ -54,8 +57,8 @@
 
     - name: Set the signer
       ansible.builtin.command:
-        cmd: "{{ csm_set_signer }} --yes"
-        stdin: "{{ csm_root_file }}"
+        cmd: "{{ csm_set_signer }}"
+        stdin: "{{ csm_signer_settings | to_json }}"
       when: csm_signer_differs | bool
       changed_when: true
 
