@@ -31566,6 +31566,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/authority'
+        - $ref: '#/components/parameters/consistency'
       responses:
         "200":
           content:

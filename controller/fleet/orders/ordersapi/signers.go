@@ -111,7 +111,10 @@ func describeSigner(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	return rest.DescribeBody(ctx, c, p)
 }
 
-func (s service) getSigner(ctx context.Context, in *AuthorityPath) (*rest.Body[Signer], error) {
+func (s service) getSigner(ctx context.Context, in *struct {
+	AuthorityPath
+	rest.Read
+}) (*rest.Body[Signer], error) {
 	settings, err := s.Settings(ctx, in.name())
 	if err != nil {
 		return nil, err
