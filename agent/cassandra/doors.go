@@ -28,6 +28,8 @@ type Launch struct {
 	NeedsJMXLine, HasJMXRecord bool
 	// NoScript says why a line in cassandra-env.sh would have no effect, and NoHybrid why the hybrid group cannot be turned on.
 	NoScript, NoHybrid string
+	// NoRestart says why Cassandra would not start again, and OutsideRing is the option with which it started outside the ring.
+	NoRestart, OutsideRing string
 }
 
 func (r *reader) launch() {

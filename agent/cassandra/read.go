@@ -52,6 +52,9 @@ type Options struct {
 	// Last is the previous reading of the same file, or nil. What has not changed is not parsed again, and a process that
 	// still runs keeps its addresses.
 	Last *Instance
+
+	// findsMove is false for content that is not on disk.
+	findsMove bool
 }
 
 // Read reads cassandra.yaml with the zero Options. It returns a fault only if the file cannot be read or parsed at all.
@@ -65,10 +68,16 @@ func (o Options) Read(configPath string) (*Instance, []Finding, error) {
 		return nil, nil, fault.Wrap(err, fault.Invalid, "bad-path", "%s", configPath)
 	}
 	data, err := readBounded(path)
+	if os.IsNotExist(err) {
+		if moved := o.whyGone(path); moved != nil {
+			return nil, nil, moved
+		}
+	}
 	if err != nil {
 		return nil, nil, fault.Wrap(err, fault.NotFound, "no-cassandra-yaml", "cannot read %s", path).
 			Do("name Cassandra's configuration in agent.yaml, under cassandra: [{config: ...}], and let the agent's user read it")
 	}
+	o.findsMove = true
 	i, findings, err := o.parse(path, data)
 	if err == nil {
 		i.UseCompany(o.Company)
@@ -158,6 +167,7 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.section(top, false)
 	r.security(top)
 	r.launch()
+	r.oneStartOptions()
 	r.otherPorts(top)
 	r.stores()
 	r.peers(top)
@@ -167,6 +177,7 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	if product != "" {
 		r.otherProduct(evidence, line)
 	}
+	r.findMove()
 	r.finish()
 	return r.inst, r.inst.Findings, nil
 }

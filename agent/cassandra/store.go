@@ -116,7 +116,7 @@ func (r *reader) file(s *Store, what, configured string, line int) string {
 	real, err := r.resolve(s, what, p, line)
 	if err != nil {
 		r.block(s, "store-folder-missing", line, fmt.Sprintf("the folder of %s cannot be used: %v", what, err),
-			"make it: install -d -o cassandra -g cassandra -m 0750 "+filepath.Dir(p))
+			"run `csm-agent join --start` on the node, or make it: install -d -o cassandra -g cassandra -m 0750 "+filepath.Dir(p))
 		return p
 	}
 	if !within(real, r.o.Roots) {

@@ -37,6 +37,7 @@ func ensureCommand() *cobra.Command {
 			"  ExecStartPre=/usr/bin/csm-agent ensure --before-start\n" +
 			"With --before-start it prints its findings and lets Cassandra start. It stops Cassandra in one case: a store that CSM wrote is damaged, and the\n" +
 			"agent has no copy to restore. It also warns if cassandra.yaml lacks a protection that the cluster requires; with repair_yaml it repairs the file.\n" +
+			"In mode manage, and as the agent's user, it restores a store folder that an upgrade has left behind.\n" +
 			"Exit code 0: start it. 3 (with --before-start): do not. 10 (without): something is wrong.",
 		Example: "  csm-agent ensure --before-start\n  csm-agent ensure -o json"}
 	c.Flags().BoolVar(&before, "before-start", false, "exit with 3 only if Cassandra must not start; print everything else")
@@ -92,7 +93,7 @@ func ensure(cmd *cobra.Command, args []string, starting bool) ([]ensured, error)
 	var first error
 	for _, in := range list {
 		if starting {
-			all = append(all, guardStart(cmd.Context(), cmd, conf, in)...)
+			all = append(all, prepareStart(cmd, conf, in)...)
 		}
 		found, err := ensureInstance(conf, in, cli.Of(cmd).Now())
 		all = append(all, found...)
@@ -110,8 +111,7 @@ func ensureInstance(conf config.Config, in config.Instance, now time.Time) ([]en
 	if err != nil {
 		return nil, err
 	}
-	installer, err := install.New(install.Options{StateDir: conf.Folder(in) + "/install", Hold: conf.HoldFile,
-		Reloader: noReload{}, Logger: slog.New(slog.DiscardHandler)})
+	installer, err := offlineInstaller(conf, in)
 	if err != nil {
 		return nil, err
 	}
@@ -136,4 +136,9 @@ func ensureInstance(conf config.Config, in config.Instance, now time.Time) ([]en
 		}
 	}
 	return out, nil
+}
+
+func offlineInstaller(conf config.Config, in config.Instance) (*install.Installer, error) {
+	return install.New(install.Options{StateDir: conf.Folder(in) + "/install", Hold: conf.HoldFile,
+		Reloader: noReload{}, Logger: slog.New(slog.DiscardHandler)})
 }

@@ -61,7 +61,14 @@ func guardStart(ctx context.Context, cmd *cobra.Command, conf config.Config, in 
 	}
 	self, _ := os.Executable() // without it the helper does not start, and says so
 
-	g, err := readGuard(conf, in, restartHost(conf, in, self, path))
+	host := restartHost(conf, in, self, path)
+	g, err := readGuard(conf, in, host)
+
+	// A new folder looks weaker until the helper has brought its notes, which any request makes it do.
+	mayRepair := in.RepairYAML && whyStoppedOffline(conf, in, cli.Of(cmd).Now()) == nil
+	if err == nil && mayRepair && len(g.Lacking()) > 0 && host.CheckWrite(ctx) == nil {
+		g, err = readGuard(conf, in, host)
+	}
 	if err != nil {
 		return warn("protections-unknown", "the protections were not checked: "+err.Error(), "")
 	}

@@ -29,7 +29,8 @@ func joinCommand() *cobra.Command {
 		Long: "With the flags that `csm cluster join-command` or `csm-controller dev` prints, join finds cassandra.yaml, the stores and\n" +
 			"the user of Cassandra, shows them, writes agent.yaml and joins. You can run it again at any time.\n" +
 			"As root it writes /etc/csm/agent.yaml; as the user of Cassandra, ~/.local/state/csm/agent.yaml.\n" +
-			"Later, `csm-agent join --start` alone starts the agent again.\n\n" +
+			"Later, `csm-agent join --start` alone starts the agent again.\n" +
+			"After an upgrade of Cassandra into a new folder, `csm-agent join --start --cassandra FILE` moves the node there.\n\n" +
 			"Without flags it uses the existing agent.yaml, gets the identity that `csm-agent run` needs, and exits.",
 		Example: "  csm-agent join --controllers csm1.example.net:9641 --pin sha256:… --cluster prod-eu --token csmt_… --start\n" +
 			"  csm-agent join --timeout 20s"}
@@ -135,7 +136,8 @@ func setUp(cmd *cobra.Command, r setup.Request, start, dryRun bool) error {
 		return err
 	}
 	changed := h.Changed() || h.Identity == nil || units.Any() || start && !state.InUse(h.StateFolder())
-	changed = changed || h.HasOutdatedHook()
+	lacksFolder := len(h.LostFolders()) > 0 // the sandbox of a running service would keep the new one read-only
+	changed = changed || h.HasOutdatedHook() || lacksFolder
 	if dryRun {
 		return printJoinState(g, h, changed)
 	}
@@ -178,7 +180,7 @@ func setUp(cmd *cobra.Command, r setup.Request, start, dryRun bool) error {
 		g.Say("to start the agent, run this command again with --start")
 		return nil
 	}
-	return startAgent(cmd, h, unit, managed, h.Changed() || units.Restart)
+	return startAgent(cmd, h, unit, managed, h.Changed() || units.Restart || lacksFolder)
 }
 
 // printJoinState is the result of a dry run, and of a join that the service continues.

@@ -72,6 +72,7 @@ func prepareChanges(g *cli.Global, h *setup.Host) {
 	if len(h.Cassandra.Stores) == 0 && (allowed || h.Config.Mode == "manage") {
 		warn(h.MakeStoreFolder())
 	}
+	warn(h.MakeLostFolders())
 	if allowed {
 		_, err := restart.Trusted(h.Path())
 		warn(err)

@@ -36,7 +36,7 @@ func showHost(g *cli.Global, h *setup.Host) {
 			line("truststore", "%s", cmp.Or(s.TruststorePath, "relative path"))
 		}
 	}
-	line("store folders", "%s", strings.Join(setup.StoreFolders(i), ", "))
+	line("store folders", "%s", strings.Join(h.StoreFolders(), ", "))
 	line("agent.yaml", "%s", h.Path())
 	line("agent", "runs as %s, state in %s", h.Account.Name, h.Config.StateDir)
 	line("mode", "%s: %s", h.Config.Mode, modeMeanings[h.Config.Mode])
@@ -45,9 +45,11 @@ func showHost(g *cli.Global, h *setup.Host) {
 		line("  do", "%s", remedy)
 	}
 	for _, f := range i.Findings {
-		if f.Code == "relative-path" {
+		if f.Code == "store-folder-missing" && len(h.LostFolders()) > 0 {
+			line("lost folder", "%s; this command creates it, and the agent restores the stores", h.LostFolders()[0])
+		} else if f.Code == "relative-path" {
 			problem(f.Message, "run this command again with --work-dir FOLDER")
-		} else if f.Blocks {
+		} else if f.Blocks || f.Code == cassandra.MovedCode {
 			problem(f.Message, f.Remedy)
 		}
 	}

@@ -1,11 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"reflect"
 
 	"github.com/spf13/cobra"
 
@@ -44,8 +45,15 @@ func serveRestarts(cmd *cobra.Command, rw io.ReadWriter, conf config.Config) err
 		if err != nil {
 			return err
 		}
-		if !reflect.DeepEqual(now.Cassandra, conf.Cassandra) {
+		if _, err := restart.Trusted(file); err != nil {
+			return err
+		}
+		if len(now.Cassandra) != len(sites) {
 			return fault.New(fault.Refused, "helper-refused", "agent.yaml has changed").Do("start the agent again")
+		}
+
+		for i, in := range now.Cassandra { // Serve reads the sites after this call
+			sites[i] = in.RestartSite(path)
 		}
 		return stopped(now)
 	})
@@ -71,7 +79,7 @@ func relaunchCommand() *cobra.Command {
 		Args: cobra.ExactArgs(2), Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			inst, _, err := cassandra.Options{}.Read(os.Getenv("CSM_CASSANDRA_YAML"))
-			if err != nil {
+			if err = cmp.Or(err, inst.WhyMoved()); err != nil {
 				return err
 			}
 
@@ -96,6 +104,9 @@ func relaunchAs(ctx context.Context, user, config, launchFile string) error {
 	inst, _, err := cassandra.Read(config)
 	if err != nil {
 		return err
+	}
+	if inst.Process.PID == 0 && !inst.Detect(ctx).Down() {
+		return fmt.Errorf("its ports listen, but no process of the user %s runs with %s", user, config)
 	}
 	return relaunch.Restart(ctx, inst.Process.PID, launchFile, inst.EnvFile())
 }

@@ -30,7 +30,7 @@ func sealCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		gone, kept, err := toSeal(conf, stores)
+		gone, kept, err := toSeal(conf, options(cmd).Path, stores)
 		if err != nil {
 			return err
 		}
@@ -63,7 +63,7 @@ func sealCommand() *cobra.Command {
 
 // toSeal returns the paths to remove and the keystores that stay. It fails while an agent runs, which would recreate
 // them.
-func toSeal(conf config.Config, stores bool) (gone, kept []string, err error) {
+func toSeal(conf config.Config, path string, stores bool) (gone, kept []string, err error) {
 	for _, in := range conf.Cassandra {
 		dir := conf.Folder(in)
 		if state.InUse(dir) {
@@ -82,7 +82,7 @@ func toSeal(conf config.Config, stores bool) (gone, kept []string, err error) {
 				}
 			}
 		}
-		gone = append(gone, existing(dir)...)
+		gone = append(gone, existing(dir, in.RestartSite(path).Notes)...)
 	}
 	gone = append(gone, existing(filepath.Join(conf.StateDir, nodestatus.MetricsFolder))...)
 	sort.Strings(gone)

@@ -94,6 +94,9 @@ func runUntilChanged(cmd *cobra.Command, path string, restarter restart.Host) er
 	if err != nil {
 		return err
 	}
+	if kept, ok := restarter.(restart.Client); ok { // the node may have moved to another file
+		restarter = kept.For(conf.Cassandra[0].Config)
+	}
 	ctx, stop := context.WithCancel(cmd.Context())
 	defer stop()
 	go func() {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -52,9 +54,16 @@ func (in Instance) RestartSite(path string) restart.Site {
 	if len(in.StoreRoots) > 0 {
 		s.StoreFolder = in.StoreRoots[0]
 	}
+
+	path, _ = filepath.Abs(cmp.Or(path, DefaultPath)) // after an error the hook is not found, and the plan says so
+	s.Notes = strings.TrimSuffix(path, filepath.Ext(path)) + "." + in.StateName() + ".notes"
 	if in.Hooks.Restart != "" {
-		dir, _ := filepath.Abs(filepath.Dir(cmp.Or(path, DefaultPath))) // after an error the hook is not found, and the plan says so
-		s.Hook = filepath.Join(dir, "hooks", in.Hooks.Restart)
+		s.Hook = filepath.Join(filepath.Dir(path), "hooks", in.Hooks.Restart)
 	}
 	return s
+}
+
+// StoreFolders are the folders in which the agent may write stores. New stores go into the first.
+func (in Instance) StoreFolders() []string {
+	return append(slices.Clone(in.StoreRoots), cassandra.DefaultRoot)
 }

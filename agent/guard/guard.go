@@ -147,6 +147,9 @@ func (g *Guard) weakerKeys() (keys []string) {
 // with which Cassandra was last started.
 func (g *Guard) InForce(read cassandra.Options) *cassandra.Instance {
 	loaded := g.runner.Loaded
+	if g.file.WhyMoved() != nil {
+		return g.file
+	}
 	if len(g.Lacking()) == 0 || g.runner.Keys() == nil && loaded == nil || g.runner.ChangesSettings() {
 		return g.file
 	}

@@ -17,8 +17,8 @@ type leafAddresses struct {
 	ips  []string
 }
 
-// addressFinding reports a certificate from CSM that lacks an address which the node has taken since. It returns nil otherwise.
-func (n *Node) addressFinding(s *cassandra.Store) *agentv1.Finding {
+// uncertifiedAddresses returns the addresses that the node has taken since CSM issued the certificate of a store.
+func (n *Node) uncertifiedAddresses(s *cassandra.Store) []string {
 	facts, target := n.factsOf(s.Name), n.targetOf(s.Name)
 	if target == nil || target.TrustOnly || facts.Generation == 0 || len(facts.LeafSha256) == 0 {
 		return nil
@@ -36,14 +36,30 @@ func (n *Node) addressFinding(s *cassandra.Store) *agentv1.Finding {
 		n.certified[s.Name] = leafAddresses{string(facts.LeafSha256), certificate.OfCertificate(c.Leaf).IPStrings()}
 	}
 
-	missing := slices.DeleteFunc(slices.Clone(facts.GetRequired().GetIps()), func(ip string) bool {
+	return slices.DeleteFunc(slices.Clone(facts.GetRequired().GetIps()), func(ip string) bool {
 		return slices.Contains(n.certified[s.Name].ips, ip)
 	})
+}
+
+// addressFindings says who refuses a store whose certificate lacks addresses. Peers that do so keep the node down, so that pages.
+func addressFindings(inst *cassandra.Instance, s *cassandra.Store, missing []string) []*agentv1.Finding {
 	if len(missing) == 0 {
 		return nil
 	}
-	return &agentv1.Finding{Code: "address-not-certified", Severity: string(cassandra.Error), Store: s.Name,
-		Message: fmt.Sprintf("the certificate of store %s lacks the address %s, so clients that check names refuse the node",
-			s.Name, strings.Join(missing, ", ")),
-		Remedy: "run `csm cluster keep-names`"}
+	lack := fmt.Sprintf("the certificate of store %s lacks the address %s", s.Name, strings.Join(missing, ", "))
+	uncertified := &agentv1.Finding{Code: "address-not-certified", Severity: string(cassandra.Error), Store: s.Name,
+		Message: lack, Remedy: "run `csm cluster keep-names`"}
+	if slices.Contains(s.Ports, inst.CQLPort()) {
+		uncertified.Message += ", so clients that check names refuse the node"
+	}
+
+	isVerified := inst.Internode.Enabled && inst.Internode.EndpointVerification && slices.Contains(s.Ports, inst.InternodePort())
+	lacksOwn := slices.Contains(missing, inst.Listen.String()) || slices.Contains(missing, inst.Broadcast.String())
+	if !isVerified || !lacksOwn {
+		return []*agentv1.Finding{uncertified}
+	}
+
+	return []*agentv1.Finding{uncertified, {Code: "address-refused", Severity: string(cassandra.Error), Store: s.Name,
+		Message: "the other nodes refuse this one, so Cassandra cannot join its ring: they verify endpoints, and " + lack,
+		Remedy:  "run `csm cluster keep-names`; start Cassandra when this problem has ended"}}
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -64,6 +65,7 @@ func (n *Node) tendConfig(ctx context.Context) {
 	n.mu.Unlock()
 
 	n.acceptProtections(ctx, target)
+	n.followFolder(ctx)
 	n.migrate(ctx, target)
 	n.tidyPod()
 
@@ -91,7 +93,7 @@ func (n *Node) whyHeld() error {
 	if why, held := install.Held(n.o.Config.HoldFile); held {
 		return fault.New(fault.Refused, "held", "the HOLD file stops all changes: %s", why)
 	}
-	return n.halted()
+	return cmp.Or(n.inst.WhyMoved(), n.halted())
 }
 
 // observeConfig takes a newly read cassandra.yaml, or nil, and returns the configuration in force.

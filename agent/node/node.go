@@ -462,6 +462,9 @@ func (n *Node) look(ctx context.Context, full bool) {
 		for _, s := range n.inst.Stores {
 			n.stores = append(n.stores, n.facts(s))
 			watched = append(watched, s.KeystorePath, s.TruststorePath, n.installer.Record(n.site(s)))
+			if dir := filepath.Dir(s.KeystorePath); stamp(dir) == "absent" {
+				watched = append(watched, dir)
+			}
 		}
 		n.passwords = PasswordFindings(n.installer, n.inst)
 		n.watch.Set(watched...)
@@ -548,6 +551,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	}
 	f := n.inst.Facts(!n.presence.Down())
 	f.Migration = n.migrationFacts()
+	f.Migration.Problem = cmp.Or(f.Migration.Problem, n.whyRestartLeavesRing())
 	n.mu.Lock()
 	f.Ring, f.Health, f.Clients, f.Migration.Links = n.ring.view, n.health.facts, n.health.clients, n.health.links
 	f.Migration.Proofs = n.proofFacts()
@@ -667,11 +671,12 @@ func local(i *cassandra.Instance) netip.Addr {
 	return i.Listen
 }
 
-// stamp returns the modification time and size of a file, or "absent".
+// stamp returns the modification time, size and real path of a file, or "absent".
 func stamp(path string) string {
 	fi, err := os.Stat(path)
 	if err != nil {
 		return "absent"
 	}
-	return fi.ModTime().String() + "/" + itoa(fi.Size())
+	real, _ := filepath.EvalSymlinks(path) // a switched link may lead to a copy with the same time
+	return fi.ModTime().String() + "/" + itoa(fi.Size()) + real
 }

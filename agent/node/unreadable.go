@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -34,7 +35,12 @@ func (n *Node) factsWithoutConfig() *agentv1.InstanceFacts {
 	if e := fault.From(n.instErr); e != nil {
 		unreadable := cassandra.Finding{Code: "not-understood", Severity: cassandra.Error, Blocks: true,
 			Message: e.Message, Remedy: e.Remedy}
+		if e.Reason == cassandra.MovedCode {
+			unreadable.Code = e.Reason
+		}
+
 		// The earlier findings stay, because nothing shows that they were corrected.
+		f.Findings = slices.DeleteFunc(f.Findings, func(x *agentv1.Finding) bool { return x.Code == cassandra.MovedCode })
 		f.Findings = append([]*agentv1.Finding{unreadable.Proto()}, f.Findings[:min(len(f.Findings), 99)]...)
 	}
 	return f

@@ -32,11 +32,17 @@ func Restart(ctx context.Context, pid int, file, envFile string) error {
 		return err
 	}
 
+	// If Cassandra ends before the checks have passed, the next call must not find the launch of an earlier process.
+	l.dropOneStartOptions()
+	if err := l.save(file); err != nil {
+		return err
+	}
+
 	// An error in a script must show before Cassandra stops.
 	script, conf := l.startScript(), filepath.Dir(envFile)
 	if script != "" {
 		err = l.tryScript(script, conf)
-	} else {
+	} else if err = l.checkFiles(); err == nil {
 		err = l.followEnvFile(ctx, envFile, filepath.Join(filepath.Dir(file), StartedEnvFile))
 	}
 	if err != nil {
@@ -90,11 +96,8 @@ func readProcess(pid int) (launch, error) {
 	var failed error
 	link := func(name string) string {
 		target, err := os.Readlink(p.Path(name))
-		if target = strings.TrimSuffix(target, " (deleted)"); err == nil { // an upgrade of Java may have replaced or removed it
-			_, err = os.Stat(target)
-		}
 		failed = errors.Join(failed, err)
-		return target
+		return strings.TrimSuffix(target, " (deleted)") // an upgrade may have replaced or removed it
 	}
 
 	// The links need the same permission as the environment, so an unreadable one fails there.

@@ -30,6 +30,8 @@ type Site struct {
 	Hook string
 	// Timeout limits the time from the start of a restart until the node is back.
 	Timeout time.Duration
+	// Notes is the file outside Cassandra's folder that holds a copy of the helper's notes, or empty.
+	Notes string
 }
 
 // Host does what needs root. The helper implements it, and Client forwards to the helper.
@@ -72,6 +74,13 @@ func Serve(ctx context.Context, rw io.ReadWriter, sites []Site, held func() erro
 			}
 		}
 		for _, s := range sites {
+			if s.Config == q.Instance && q.Do != "restore" {
+				if err := s.SyncNotes(); err != nil {
+					return none, err
+				}
+				defer s.SyncNotes() //nolint:errcheck // only a move fails, and the next request reports that
+			}
+
 			switch {
 			case s.Config != q.Instance:
 			case q.Do == "edit" && s.ManageYAML:
@@ -175,6 +184,9 @@ func Start(instance, program string, args ...string) (Client, error) {
 	c, err := helper.Start("start the agent again", program, args...)
 	return Client{c, instance}, err
 }
+
+// For returns a client of the same helper for another path of cassandra.yaml.
+func (c Client) For(instance string) Client { return Client{c.helper, instance} }
 
 // Spawn starts the helper as a child for each request, with the rights of the agent.
 func Spawn(instance, program string, args ...string) Client {

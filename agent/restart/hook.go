@@ -19,6 +19,9 @@ func (s Site) Restart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := CheckHookPrograms(hook); err != nil {
+		return err
+	}
 	// A file and not a pipe: a Cassandra that the hook starts inherits it, and outlives this process.
 	out, err := os.CreateTemp("", "csm-hook-")
 	if err != nil {

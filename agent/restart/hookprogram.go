@@ -18,16 +18,42 @@ const RunningProgram = "/proc/self/exe"
 // relaunchCall matches the command that `csm-agent join` writes into a hook.
 var relaunchCall = regexp.MustCompile(`(?m)^[^#\n]*?'((?:[^'\n]|'\\'')+)' helper relaunch `)
 
-// HookProgram returns the csm-agent that a hook runs, or "" if it runs none.
-func HookProgram(hook string) string {
+var interpreterLine = regexp.MustCompile(`^#![ \t]*(/\S+)`)
+
+// readHook returns the start of a hook, which may be a large program, or nil.
+func readHook(hook string) []byte {
 	f, err := os.Open(hook)
 	if err != nil {
-		return ""
+		return nil
 	}
 	defer f.Close()
 
-	script, _ := io.ReadAll(io.LimitReader(f, 64<<10)) // a hook may be a large program
-	match := relaunchCall.FindSubmatch(script)
+	script, _ := io.ReadAll(io.LimitReader(f, 64<<10)) // a hook that cannot be read does not run either
+	return script
+}
+
+// CheckHookPrograms refuses a hook whose interpreter or csm-agent another user can change. They run with the hook's rights.
+func CheckHookPrograms(hook string) error {
+	if line := interpreterLine.FindSubmatch(readHook(hook)); line != nil {
+		if _, err := Trusted(string(line[1])); err != nil {
+			return err
+		}
+	}
+
+	program := HookProgram(hook)
+	if program == "" {
+		return nil
+	}
+	if _, err := Trusted(program); err != nil {
+		return fault.New(fault.Refused, "untrusted-file", "the restart hook %s is not safe: %s", hook, fault.From(err).Message).
+			Do("run `csm-agent join --start` as the owner of the hook, which gives it a safe copy of csm-agent")
+	}
+	return nil
+}
+
+// HookProgram returns the csm-agent that a hook runs, or "" if it runs none.
+func HookProgram(hook string) string {
+	match := relaunchCall.FindSubmatch(readHook(hook))
 	if match == nil {
 		return ""
 	}
@@ -79,7 +105,7 @@ func (r *Runner) checkHook() error {
 	program := HookProgram(r.Site.Hook)
 	if program == "" {
 		r.hookCheck = hookCheck{}
-		return nil
+		return CheckHookPrograms(r.Site.Hook)
 	}
 
 	version := program
@@ -91,7 +117,7 @@ func (r *Runner) checkHook() error {
 	}
 
 	if !r.hookCheck.isOther {
-		return nil
+		return CheckHookPrograms(r.Site.Hook)
 	}
 	return fault.New(fault.Refused, "hook-outdated", "the restart hook %s runs %s, which is not the csm-agent that runs now", r.Site.Hook, program).
 		Do("stop the agent, and run `csm-agent join --start` as the owner of the hook, with your --config if you gave one")

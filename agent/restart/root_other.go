@@ -26,3 +26,5 @@ func ownGroup(*exec.Cmd) {}
 func tryRewrite(string) error { return unsupported() }
 
 func describeAccess(string) string { return "" }
+
+func inodeOf(string) uint64 { return 0 }

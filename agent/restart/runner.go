@@ -73,6 +73,8 @@ type Runner struct {
 	writeCheck writeCheck
 	hookCheck  hookCheck
 	keys       SecurityKeys
+	// place is where cassandra.yaml was when the helper last brought its notes.
+	place place
 	// hook delivers the result of the running hook. It is nil while none runs.
 	hook chan error
 }
@@ -150,6 +152,10 @@ func (r *Runner) check() string {
 	switch {
 	case r.inst.Product != "":
 		return "CSM does not manage " + r.inst.Product
+	case r.inst.MovedTo != "":
+		return describe(r.inst.WhyMoved())
+	case r.inst.Launch.NoRestart != "":
+		return r.inst.Launch.NoRestart
 	case settings == nil:
 		return "a TLS section of cassandra.yaml is not understood; `csm-agent inspect` shows the line"
 	}

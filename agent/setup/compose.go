@@ -43,13 +43,17 @@ func (h *Host) setInstance() {
 	if h.request.WorkDir != "" {
 		d.set(entry, "work_dir", h.request.WorkDir)
 	}
-	roots := slices.Clone(known.StoreRoots)
-	for _, dir := range StoreFolders(h.Cassandra) {
+	if h.moves && known.WorkDir != "" && h.request.WorkDir == "" {
+		d.set(entry, "work_dir", cmp.Or(h.Cassandra.Process.WorkDir, known.WorkDir))
+	}
+	roots := h.keptRoots()
+	for _, dir := range h.StoreFolders() {
+		dir = throughLinks(filepath.Dir(h.Located.Config), dir)
 		if !slices.ContainsFunc(append(slices.Clone(roots), cassandra.DefaultRoot), func(root string) bool { return inside(root, dir) }) {
 			roots = append(roots, dir)
 		}
 	}
-	if len(roots) > 0 {
+	if len(roots)+len(known.StoreRoots) > 0 {
 		d.set(entry, "store_roots", roots)
 	}
 	if port := jmxPort(h.Cassandra); port != defaultJMXPort && child(entry, "jmx") == nil {
@@ -101,11 +105,27 @@ func StoreFolders(i *cassandra.Instance) (out []string) {
 }
 
 func inside(root, dir string) bool {
-	if real, err := filepath.EvalSymlinks(root); err == nil {
-		root = real
-	}
-	rel, err := filepath.Rel(root, dir)
+	rel, err := filepath.Rel(realPath(root), realPath(dir))
 	return err == nil && filepath.IsLocal(rel)
+}
+
+// realPath follows the links in the part of a path that exists.
+func realPath(path string) string {
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		return real
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(realPath(parent), filepath.Base(path))
+	}
+	return path
+}
+
+// throughLinks names a folder below conf by that path, so that it stays right when a link is switched to the next release.
+func throughLinks(conf, dir string) string {
+	if rel, err := filepath.Rel(realPath(conf), realPath(dir)); err == nil && filepath.IsLocal(rel) {
+		return filepath.Join(conf, rel)
+	}
+	return dir
 }
 
 var jmxPortLine = regexp.MustCompile(`(?m)^(?:JMX_PORT=["']?|[^#\n]*-Dcassandra\.jmx\.(?:local|remote)\.port=)(\d{1,5})\b`)

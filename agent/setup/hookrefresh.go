@@ -9,10 +9,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 )
 
-// HasOutdatedHook reports whether the restart hook runs another build of csm-agent than this one.
+// HasOutdatedHook reports whether the restart hook runs another build of csm-agent than this one, or a file that another user can change.
 func (h *Host) HasOutdatedHook() bool {
 	program := restart.HookProgram(h.Instance().RestartSite(h.Path()).Hook)
-	return program != "" && restart.IsOtherAgent(program)
+	if program == "" {
+		return false
+	}
+
+	_, err := restart.Trusted(program)
+	return err != nil || restart.IsOtherAgent(program)
 }
 
 // RefreshHook makes an outdated hook run this csm-agent. The operator's own lines in the hook stay.

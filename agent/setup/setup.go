@@ -1,7 +1,7 @@
 // Package setup prepares a host for its agent: it finds Cassandra and its user, and writes agent.yaml and the join token.
 //
 // Prepare only reads, so a mistyped command changes nothing. Write keeps every key of an existing agent.yaml that the command
-// does not give. The package refuses to point an agent that has joined at another system, node or Cassandra.
+// does not give. The package refuses to point an agent that has joined at another system or node.
 // Only a command on this host reaches it, so the mode that it writes stays a ceiling for the controllers.
 package setup
 
@@ -36,6 +36,8 @@ type Host struct {
 	doc     *document
 	// hook is set if Write must create it.
 	hook Hook
+	// moves is true if the node goes to another cassandra.yaml.
+	moves bool
 }
 
 // Prepare inspects the host and composes agent.yaml.
@@ -69,6 +71,7 @@ func Prepare(r Request) (*Host, error) {
 	if len(doc.config.Controllers) == 0 {
 		h.setLayout()
 	}
+	h.moves = h.namesOtherFile() && h.isMove()
 	h.setInstance()
 	if h.Config, err = doc.parse(); err != nil {
 		return nil, err
@@ -128,6 +131,9 @@ func (h *Host) locate() (err error) {
 	if h.request.Search.Named == "" && known.Config != "" {
 		h.Located.Source = "from agent.yaml"
 	}
+	if h.namesOtherFile() && h.Located.PID != 0 {
+		known.WorkDir = "" // the process shows its own
+	}
 	h.Cassandra, _, err = cassandra.Options{WorkDir: cmp.Or(h.request.WorkDir, known.WorkDir), Proc: search.Proc}.Read(h.Located.Config)
 	return err
 }
@@ -147,12 +153,13 @@ func (h *Host) readIdentity() error {
 	if err != nil || id == nil {
 		return err
 	}
-	otherCassandra := h.knownInstance().Config != "" && !sameFile(h.knownInstance().Config, h.Located.Config)
+	otherCassandra := h.namesOtherFile() && !h.moves
 	if otherCassandra || r.Node != "" && r.Node != resource.Last(id.Node) ||
 		!r.fromFile && resource.Last(r.Cluster) != resource.Segment(id.Node, "clusters") {
 		return fault.New(fault.Conflict, "joined-as-other", "the agent of %s has already joined as %s, for %s",
 			r.Path, resource.Short(id.Node), cmp.Or(h.knownInstance().Config, h.Located.Config)).
-			Do("for a second Cassandra on this host add --config OTHER.yaml --cassandra FILE; %s", startOver)
+			Do("to move the node to another folder, stop its Cassandra first; "+
+				"for a second Cassandra on this host add --config OTHER.yaml --cassandra FILE; %s", startOver)
 	}
 	if r.Rejoin && !h.joinedWithThisToken() {
 		return nil
@@ -207,6 +214,9 @@ func (h *Host) Write() error {
 		}
 	}
 	if err := h.writeHook(); err != nil {
+		return err
+	}
+	if err := cmp.Or(h.moveNotes(), h.makeDefaultParent()); err != nil {
 		return err
 	}
 	return h.doc.save()

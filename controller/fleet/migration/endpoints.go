@@ -28,6 +28,13 @@ func (d *draft) whyNoEndpoints() string {
 	return cmp.Or(hostnames.WhyOtherAddress(d.reported, mayTry), hostnames.WhyOtherName(d.reported, d.hostNames, isAdded))
 }
 
+func (d *draft) warnOfNewAddresses(a *advice) {
+	if !d.Secure.Alone {
+		a.warn("with the stage endpoints, a node that gets a new address cannot join its ring until you run `csm cluster keep-names %s`",
+			resource.Last(d.Spec.Cluster))
+	}
+}
+
 // addedHostNames returns the names that `csm cluster secure` adds after the operator has confirmed them.
 func (d *draft) addedHostNames() (out []AddedHostNames) {
 	isAdded := slices.Contains(d.Spec.Add, StageEndpoints)

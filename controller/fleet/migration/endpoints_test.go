@@ -42,6 +42,9 @@ func TestARunStartsOnlyWithTheHostNamesThatCassandraVerifies(t *testing.T) {
 	if len(p.Blockers) != 1 || p.Blockers[0].Code != "host-names-required" {
 		t.Fatalf("blockers: got %v, want host-names-required", p.Blockers)
 	}
+	if got := strings.Join(p.Secure.Warnings, "\n"); !strings.Contains(got, "a new address") {
+		t.Errorf("warnings: got %q, want one of a new address", got)
+	}
 	if got := p.Secure.HostNames; len(got) != 1 || got[0].Node != r.nodes[1].Node || !slices.Equal(got[0].DNS, []string{"db2.test"}) {
 		t.Fatalf("names to add: got %v, want db2.test for n2", got)
 	}

@@ -142,6 +142,7 @@ func init() {
 			return s
 		},
 		shownBy: func(s settings) bool { return s.Internode.VerifyEndpoints },
+		warn:    (*draft).warnOfNewAddresses,
 	}, {
 		name:        tlschange.JMXClosed,
 		title:       "keep JMX local, unless it asks for a login",

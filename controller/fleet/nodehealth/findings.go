@@ -44,8 +44,18 @@ var (
 		Check: health.CheckCassandra, Doc: "Cassandra no longer has the same schema as most other members."})
 )
 
+// What follows when an operator gives a node another folder or address.
 var (
-	_ = defineFinding("address-not-certified", "The node's certificate lacks an address that the node now uses.")
+	_ = health.Define(health.Kind{Type: "cassandra-moved", Scope: health.Node, Severity: health.Error, Check: health.CheckCassandra,
+		Doc: "Cassandra runs with another cassandra.yaml than the agent watches."})
+	addressNotCertified = defineFinding("address-not-certified", "The node's certificate lacks an address that the node now uses.")
+
+	_ = health.Define(health.Kind{Type: "address-refused", Scope: health.Node, Severity: health.Error, Check: health.CheckCassandra,
+		Causes: []*health.Kind{addressNotCertified, namesRequired, CassandraStopped, ownPortUnreachable, datacenterUnreachable},
+		Doc:    "The other nodes refuse the node, because its certificate lacks its new address."})
+)
+
+var (
 	_ = defineFinding("address-unknown", "cassandra.yaml names an interface or host that gives no address.")
 	_ = defineFinding("audit-log-unread", "The agent cannot use Cassandra's audit log.")
 	_ = defineFinding("bind-mount", "A store is mounted as a single file, which cannot be replaced.")

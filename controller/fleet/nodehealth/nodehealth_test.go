@@ -56,6 +56,12 @@ func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 		"finding": {func(n *Node) {
 			n.Findings = []Finding{{Code: "wrong-password", Severity: "error", Remedy: "correct it"}}
 		}, "warning wrong-password"},
+		"another folder": {func(n *Node) {
+			n.Findings = []Finding{{Code: "cassandra-moved", Severity: "error", Remedy: "follow it"}}
+		}, "error cassandra-moved"},
+		"refused for its address": {func(n *Node) {
+			n.Running, n.Findings = false, []Finding{{Code: "address-refused", Severity: "error", Remedy: "keep the names"}}
+		}, "error address-refused"},
 		"remark": {func(n *Node) { n.Findings = []Finding{{Code: "default-place", Severity: "info"}} }, ""},
 	} {
 		n := wellNode()

@@ -92,12 +92,15 @@ func (f Failure) isRetried() bool {
 }
 
 func (n Node) fileProblems(s Store) (out []problem) {
-	if f, blocked := n.blockerOf(s); blocked { // the finding is the condition
+	f, blocked := n.blockerOf(s)
+	if blocked { // the finding is the condition
 		out = append(out, onlyBlocking("store-blocked", n.describe("the agent does not write store %s: %s", s.ID, f.Message).
 			Fix(f.Remedy+"; check it with {} on the node", "csm-agent inspect")))
 	}
 
 	switch detail, rolledBack := s.rolledBack(); {
+	case s.State == "failed" && blocked: // a renewal would not help
+		out = append(out, problem{Condition: storeFailed.On(n.Name, "the agent cannot restore store %s: %s", s.ID, f.Message).Do(f.Remedy)})
 	case s.State == "failed":
 		out = append(out, problem{Condition: storeFailed.On(n.Name, "the agent could neither install nor restore store %s: %s",
 			s.ID, s.Detail).

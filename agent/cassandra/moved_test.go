@@ -1,0 +1,97 @@
+package cassandra_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/procfs/procfstest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// startElsewhere runs a Cassandra with a file in another folder, and returns its path.
+func (f *folder) startElsewhere(yaml, listens string) string {
+	path := filepath.Join(f.t.TempDir(), "cassandra.yaml")
+	f.write(path, yaml)
+
+	p := procfstest.Cassandra(path, "-cp", "lib/apache-cassandra-5.0.8.jar")
+	p.Listens = []string{listens}
+	procfstest.Write(f.t, f.proc, p)
+	return path
+}
+
+func TestACassandraWithThePortOrTheDataOfANodeIsThatNode(t *testing.T) {
+	const data = "data_file_directories: [/var/lib/cassandra/data]\n"
+	for name, c := range map[string]struct {
+		change          *strings.Replacer
+		listens         string
+		isMoved, blocks bool
+	}{
+		"the same file":   {strings.NewReplacer(), "10.0.0.1:7000", true, false},
+		"other stores":    {strings.NewReplacer("ks.p12", "copy.p12"), "10.0.0.1:7000", true, true},
+		"a new address":   {strings.NewReplacer("10.0.0.1", "10.0.0.2"), "10.0.0.2:7000", true, false},
+		"other data":      {strings.NewReplacer(data, ""), "10.0.0.1:7000", true, false},
+		"a broken file":   {strings.NewReplacer(data, "a: [\n"), "10.0.0.1:7000", true, true},
+		"the second node": {strings.NewReplacer("10.0.0.1", "10.0.0.2", data, ""), "10.0.0.2:7000", false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFolder(t)
+			f.more = data
+			other := f.startElsewhere(c.change.Replace(f.yaml()), c.listens)
+
+			i, findings := f.read(f.yaml())
+			at := slices.IndexFunc(findings, func(x cassandra.Finding) bool { return x.Code == cassandra.MovedCode })
+			if got := at >= 0; got != c.isMoved {
+				t.Fatalf("moved: got %t, want %t", got, c.isMoved)
+			}
+			if got := !i.Stores[0].Manageable; got != c.blocks {
+				t.Errorf("blocked: got %t, want %t", got, c.blocks)
+			}
+			if c.isMoved && !strings.Contains(findings[at].Remedy, other) {
+				t.Errorf("remedy: got %q, want %s in it", findings[at].Remedy, other)
+			}
+		})
+	}
+}
+
+func TestTheAnswerOverJMXDoesNotStandInForAMovedNode(t *testing.T) {
+	f := newFolder(t)
+	f.startElsewhere(f.yaml(), "10.0.0.1:7000")
+	f.o.JVM = &cassandra.JVM{Release: "5.0.8"}
+
+	if i, _ := f.read(f.yaml()); i.Process != (cassandra.Process{Version: "5.0.8"}) {
+		t.Errorf("got %+v, want only the release", i.Process)
+	}
+}
+
+func TestADeletedFileLeadsToTheCassandraThatHasTakenItsPlace(t *testing.T) {
+	f := newFolder(t)
+	last, _ := f.read(f.yaml())
+	if err := os.Remove(last.ConfigPath); err != nil {
+		t.Fatal(err)
+	}
+
+	for address, want := range map[string]string{"10.0.0.1": cassandra.MovedCode, "10.0.0.2": "no-cassandra-yaml"} {
+		f.startElsewhere("listen_address: "+address+"\n", address+":7000")
+		f.o.Last = last
+		if _, _, err := f.o.Read(last.ConfigPath); !fault.HasReason(err, want) {
+			t.Errorf("with a Cassandra at %s: got %v, want %s", address, err, want)
+		}
+	}
+}
+
+func TestAReplacementsOptionInAFileForbidsARestart(t *testing.T) {
+	const option = "-Dcassandra.replace_address=10.0.0.9"
+	for line, want := range map[string]bool{option: true, "#" + option: false, "-Dcassandra.replace_address_first_boot=10.0.0.9": false} {
+		f := newFolder(t)
+		procfstest.Write(t, f.proc, f.cassandra(option))
+		f.write(filepath.Join(f.conf, "jvm-server.options"), line)
+
+		if i, _ := f.read(f.yaml()); (i.Launch.NoRestart != "") != want {
+			t.Errorf("with %s: got %q, want a reason: %t", line, i.Launch.NoRestart, want)
+		}
+	}
+}

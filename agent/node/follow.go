@@ -1,0 +1,53 @@
+package node
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/agent/restart"
+)
+
+// followFolder brings the notes and the stores into a folder that has replaced Cassandra's. It runs before the guard judges the file.
+func (n *Node) followFolder(ctx context.Context) {
+	if n.inst == nil || n.folder.Copied() || n.whyHeld() != nil {
+		return
+	}
+	if n.migration.runner.FetchNotes(ctx) {
+		n.look(ctx, true)
+	}
+	if n.inst == nil {
+		return
+	}
+
+	made, err := n.installer.RemakeFolders(n.inst, n.o.Instance.StoreFolders())
+	if err != nil {
+		n.log.Debug("failed to restore the stores", "error", err) // the finding store-folder-missing has the remedy
+	}
+	if !made {
+		return
+	}
+
+	n.log.Warn("the store folder was gone; restoring it")
+	n.look(ctx, true)
+	for _, s := range n.storesNow() {
+		if err := n.installer.Refill(n.site(s)); err != nil {
+			n.log.Error("failed to restore the store; will retry", "store", s.Name, "error", err)
+		}
+	}
+	n.look(ctx, true)
+}
+
+// whyRestartLeavesRing says why the hook must not repeat the command line of a node that has joined since its start, or returns "".
+// The caller must not hold n.mu.
+func (n *Node) whyRestartLeavesRing() string {
+	if n.inst == nil || n.inst.Launch.OutsideRing == "" || restart.HookProgram(n.migration.runner.Site.Hook) == "" {
+		return ""
+	}
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.inst.HostID(n.ring.view) == "" {
+		return ""
+	}
+	return "Cassandra has joined the ring since it started with " + n.inst.Launch.OutsideRing +
+		", which a restart would repeat; restart it yourself without that option"
+}
