@@ -140,14 +140,17 @@ func (s *story) examine() {
 
 // join installs the agent, and runs the line that CSM prints as root. It returns what the line has printed so far.
 func (s *story) join(h *hosts.Host, flags string) (output func() string) {
-	s.shipped[h] = s.readConfiguration(h)
-	s.must(h.Copy(filepath.Join(s.Bin, "csm-agent"), "/usr/bin/csm-agent"))
-
 	for _, address := range h.Addresses() {
 		flags += " --ip " + address.String()
 	}
 	line, err := s.CSM(s.ctx, strings.Fields("cluster join-command shop/"+h.Name()+" --script=false "+flags)...)
 	s.must(err)
+	return s.runJoin(h, line)
+}
+
+func (s *story) runJoin(h *hosts.Host, line string) (output func() string) {
+	s.shipped[h] = s.readConfiguration(h)
+	s.must(h.Copy(filepath.Join(s.Bin, "csm-agent"), "/usr/bin/csm-agent"))
 
 	if h.RemoteJMX {
 		login := fmt.Sprintf("cassandra:\n  - config: %s/cassandra.yaml\n    jmx: {user: %s, password_file: %s}\n", h.Conf, hosts.JMXUser, h.JMXPasswordFile())

@@ -40,6 +40,9 @@ type Host struct {
 
 	Number           int
 	Datacenter, Rack string
+
+	// addressNumber ends the host's addresses. It is Number, unless the host has moved or replaces another.
+	addressNumber int
 }
 
 // Start starts a cluster, and ends it with the test. dir takes the machines' files, and cache Cassandra's jars.
@@ -78,16 +81,23 @@ func (c *Cluster) must(err error) {
 func (c *Cluster) Add(datacenter string) *Host {
 	c.t.Helper()
 	number := len(c.Hosts) + 1
-	h := &Host{Kind: c.Kind, layout: c.layout(), Number: number, Datacenter: datacenter, Rack: "rack1"}
+	h := c.create(number, number, datacenter)
+	c.Hosts = append(c.Hosts, h)
+	return h
+}
+
+func (c *Cluster) create(number, addressNumber int, datacenter string) *Host {
+	c.t.Helper()
+	h := &Host{Kind: c.Kind, layout: c.layout(), Number: number, Datacenter: datacenter, Rack: "rack1", addressNumber: addressNumber}
 
 	var err error
-	h.machine, err = boot(c.t.Context(), filepath.Join(c.dir, h.Name()), h.Name(), c.dist.Dir, c.Hardened)
+	dir := filepath.Join(c.dir, fmt.Sprint("db", addressNumber))
+	h.machine, err = boot(c.t.Context(), dir, h.Name(), filepath.Dir(c.dist.Dir), c.Hardened)
 	c.must(err)
 	c.t.Cleanup(h.init.Kill)
 
-	c.must(h.connect(c.networks(number)))
+	c.must(h.connect(c.networks(addressNumber)))
 	c.must(c.install(h))
-	c.Hosts = append(c.Hosts, h)
 	return h
 }
 
@@ -99,7 +109,7 @@ func (h *Host) FullName() string { return fullName(h.Number) }
 
 // Addresses returns all addresses of the host. Peers and clients use the last one.
 func (h *Host) Addresses() (all []netip.Addr) {
-	for _, n := range h.networks(h.Number) {
+	for _, n := range h.networks(h.addressNumber) {
 		all = append(all, n.Addr())
 	}
 	return all
@@ -117,8 +127,10 @@ func (h *Host) CQL() string { return netip.AddrPortFrom(h.Address(), uint16(h.Po
 // Log is the path of Cassandra's log, outside the machine.
 func (h *Host) Log() string { return filepath.Join(h.Dir, h.Logs, "system.log") }
 
-// Start starts Cassandra for the first time, as an init script does, and waits until it takes clients.
+// Start starts Cassandra, as an init script does, and waits until it takes clients.
 func (h *Host) Start(ctx context.Context, flags ...string) error {
+	earlier, _ := os.ReadFile(h.Log()) // there is none before the first start
+
 	// Without the right to lock memory, the JVM does not pin its heap.
 	start := fmt.Sprintf("cd /; exec prlimit --memlock=65536 --nofile="+OpenFiles+" setpriv --reuid=%[1]s --regid=%[1]s --init-groups "+
 		"%[2]s -R -p %[3]s/cassandra.pid %[4]s >%[5]s/output.log 2>&1", h.User, h.Script, h.Data, strings.Join(flags, " "), h.Logs)
@@ -128,7 +140,7 @@ func (h *Host) Start(ctx context.Context, flags ...string) error {
 
 	for {
 		log, _ := os.ReadFile(h.Log()) // it appears during the start
-		if strings.Contains(string(log), "Startup complete") {
+		if strings.Contains(string(log[min(len(earlier), len(log)):]), "Startup complete") {
 			return nil
 		}
 

@@ -32,7 +32,11 @@ type layout struct {
 }
 
 func (k Kind) layout() layout {
-	const home = "/opt/cassandra"
+	home := "/opt/cassandra"
+	if k.Versioned {
+		home += "-" + k.Release.Version
+	}
+
 	l := layout{Home: home, Conf: home + "/conf", Data: home + "/data", Logs: home + "/logs", Script: home + "/bin/cassandra", Tools: home + "/bin"}
 	if k.Packaged {
 		l = layout{Home: "/usr/share/cassandra", Conf: "/etc/cassandra", Data: "/var/lib/cassandra", Logs: "/var/log/cassandra",
@@ -90,9 +94,9 @@ func (c *Cluster) templateData(h *Host) (templateData, error) {
 		return templateData{}, err
 	}
 
-	first := &Host{Kind: c.Kind, Number: 1}
+	first := &Host{Kind: c.Kind, Number: 1, addressNumber: 1}
 	data := templateData{Host: h, ToolJava: c.dist.Java, JMXPassword: rand.Text(),
-		Java:        strings.Replace(c.dist.Runtime(), c.dist.Dir, "/mnt", 1),
+		Java:        strings.Replace(c.dist.Runtime(), filepath.Dir(c.dist.Dir), "/mnt", 1),
 		JavaOptions: strings.ReplaceAll(string(options), "-Djava.net.preferIPv4Stack=true\n", ""),
 		Seed:        netip.AddrPortFrom(first.Address(), uint16(c.Ports.Internode)).String(),
 		Listen:      h.Addresses()[0].String(),

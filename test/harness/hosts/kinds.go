@@ -20,6 +20,8 @@ type Kind struct {
 	// Packaged puts the files where Apache's Debian package does, and gives them to root. Otherwise they are a tarball's, and
 	// belong to the user of Cassandra.
 	Packaged bool
+	// Versioned gives each release of a tarball a folder of its own.
+	Versioned bool
 	// AsRoot runs Cassandra as root, and not as the user cassandra.
 	AsRoot bool
 	// Hardened mounts /tmp with noexec, gives every command the umask 077, and hides the configuration from other users.
@@ -101,6 +103,13 @@ write_consistency_levels_disallowed: [ALL, ANY, EACH_QUORUM]`,
 		Datacenters: []string{"dc1", "dc1"},
 		Addressing:  Blank,
 		AsRoot:      true,
+	}
+
+	Upgradable = Kind{
+		Release:     ring.Previous,
+		Datacenters: []string{"dc1", "dc1"},
+		Addressing:  Numeric,
+		Versioned:   true,
 	}
 
 	Newest = Kind{

@@ -15,7 +15,7 @@ import (
 )
 
 // bootScript gives a machine its own copy of the folders that software installs into. It then stays as process 1, and collects
-// the processes that lose their parent. Its arguments are the host's name, the options of /tmp, and Cassandra's folder.
+// the processes that lose their parent. Its arguments are the host's name, the options of /tmp, and the folder of Cassandra's releases.
 const bootScript = `set -e
 hostname "$1"
 mount -o bind,ro "$3" /mnt
