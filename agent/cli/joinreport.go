@@ -44,10 +44,15 @@ func showHost(g *cli.Global, h *setup.Host) {
 		line("problem", "%s", message)
 		line("  do", "%s", remedy)
 	}
+	lost := h.LostFolders()
+	for _, dir := range lost {
+		line("lost folder", "%s; this command creates it, and the agent restores the stores", dir)
+	}
 	for _, f := range i.Findings {
-		if f.Code == "store-folder-missing" && len(h.LostFolders()) > 0 {
-			line("lost folder", "%s; this command creates it, and the agent restores the stores", h.LostFolders()[0])
-		} else if f.Code == "relative-path" {
+		if f.Code == "store-folder-missing" && len(lost) > 0 {
+			continue
+		}
+		if f.Code == "relative-path" {
 			problem(f.Message, "run this command again with --work-dir FOLDER")
 		} else if f.Blocks || f.Code == cassandra.MovedCode {
 			problem(f.Message, f.Remedy)

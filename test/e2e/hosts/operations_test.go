@@ -89,6 +89,22 @@ func (s *story) awaitPage(alertType string) plainring.Page {
 	}
 }
 
+func (s *story) awaitCondition(h *hosts.Host, conditionType string) (found api.Condition) {
+	s.t.Helper()
+	s.must(s.eventually(func() error {
+		var node api.Node
+		err := s.read("node get shop/"+h.Name(), &node)
+
+		at := slices.IndexFunc(node.Conditions, func(c api.Condition) bool { return c.Type == conditionType })
+		if at < 0 {
+			return errors.Join(err, fmt.Errorf("%s: got %+v, want %s", h.Name(), node.Conditions, conditionType))
+		}
+		found = node.Conditions[at]
+		return nil
+	}))
+	return found
+}
+
 var agentCommand = regexp.MustCompile("`(csm-agent [^`]+)`")
 
 // upgrade starts 5.0 from a new folder, follows the page, and deletes the previous release.
@@ -97,15 +113,22 @@ func (s *story) upgrade(h *hosts.Host) {
 	previous := s.cluster.Upgrade(h, ring.Release{Version: ring.Version})
 	s.must(h.Start(s.ctx))
 
-	page := s.awaitPage("cassandra-moved")
+	if h.Number == 1 { // the next node may join the same alert
+		s.awaitPage("cassandra-moved")
+	}
+	remedy := s.awaitCondition(h, "cassandra-moved").Remedy
+	if summary := s.run("cluster get shop"); strings.Contains(summary, "no serious problem") {
+		s.t.Errorf("the summary: got %s, want no good verdict", summary)
+	}
+
 	plan, err := s.CSM(s.ctx, strings.Fields("migration plan -c shop --goal restart")...)
 	if got := fmt.Sprint(plan, err); err == nil || !strings.Contains(got, h.Conf) {
 		s.t.Errorf("a plan for the previous folder: got %s, want a refusal that names %s", got, h.Conf)
 	}
 
-	command := agentCommand.FindStringSubmatch(page.Remedy)
+	command := agentCommand.FindStringSubmatch(remedy)
 	if command == nil {
-		s.t.Fatalf("the remedy: got %q, want a command of csm-agent", page.Remedy)
+		s.t.Fatalf("the remedy: got %q, want a command of csm-agent", remedy)
 	}
 	out, err := h.Run(s.ctx, command[1])
 	s.Say("$ " + command[1] + "\n" + out)
