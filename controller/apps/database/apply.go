@@ -89,8 +89,13 @@ func setRole(a *state.Apply, cluster string, c *clusterv1.DatabaseRoleChange, ol
 	a.Touch(state.Signalled, workSignal)
 	if found && old.Live() {
 		a.Record(event.Changed(auditValues(a, old.desired), auditValues(a, desired)))
-		return updateRole(a, name, `state = 'pending', status = '{}', generation = ?, spec = ?, holder = ?, expire_ms = ?`,
+		err := updateRole(a, name, `state = 'pending', status = '{}', generation = ?, spec = ?, holder = ?, expire_ms = ?`,
 			a.Index, string(c.Spec), c.Holder, c.ExpireMs)
+		if err != nil || !a.InForce(schemaPasswordTimes) {
+			return err
+		}
+		_, err = a.Exec(`UPDATE database_roles SET status = ? WHERE name = ?`, string(encode(Progress{PasswordTime: old.PasswordTime})), name)
+		return err
 	}
 	a.Record(event.Changed(nil, auditValues(a, desired)))
 	a.Touch(state.Created, name)
