@@ -68,13 +68,14 @@ type request struct {
 // stop a restore, which only undoes an edit.
 func Serve(ctx context.Context, rw io.ReadWriter, sites []Site, held func() error) error {
 	return helper.Serve(rw, func(q request) (none struct{}, err error) {
-		if q.Do != "restore" {
+		isChange := q.Do != "restore"
+		if isChange {
 			if err := held(); err != nil {
 				return none, err
 			}
 		}
 		for _, s := range sites {
-			if s.Config == q.Instance && q.Do != "restore" {
+			if isChange && s.Config == q.Instance {
 				if err := s.SyncNotes(); err != nil {
 					return none, err
 				}
