@@ -60,7 +60,7 @@ func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 			n.Findings = []Finding{{Code: "cassandra-moved", Severity: "error", Remedy: "follow it"}}
 		}, "error cassandra-moved"},
 		"refused for its address": {func(n *Node) {
-			n.Running, n.Findings = false, []Finding{{Code: "address-refused", Severity: "error", Remedy: "keep the names"}}
+			n.Findings = []Finding{{Code: "address-refused", Severity: "error", Remedy: "keep the names"}}
 		}, "error address-refused"},
 		"remark": {func(n *Node) { n.Findings = []Finding{{Code: "default-place", Severity: "info"}} }, ""},
 	} {
@@ -144,5 +144,16 @@ func TestAnObservedNodeThatExpiresIsToldToAdopt(t *testing.T) {
 
 	if got, want := n.Conditions(judged)[0].Command.Line, "csm cluster adopt prod -T default"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAStoreWithoutItsFolderIsNotSentToARenewal(t *testing.T) {
+	t.Parallel()
+	n := wellNode()
+	n.Stores[0].State = "failed"
+	n.Findings = []Finding{{Code: "store-folder-missing", Severity: "error", Remedy: "make the folder", Store: "node", Blocks: true}}
+
+	if got := n.Conditions(judged)[0]; got.Type != "store-failed" || got.Remedy != "make the folder" {
+		t.Errorf("got %s with the remedy %q, want store-failed with that of the folder", got.Type, got.Remedy)
 	}
 }
