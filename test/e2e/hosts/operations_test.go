@@ -117,8 +117,8 @@ func (s *story) upgrade(h *hosts.Host) {
 		s.awaitPage("cassandra-moved")
 	}
 	remedy := s.awaitCondition(h, "cassandra-moved").Remedy
-	if summary := s.run("cluster get shop"); strings.Contains(summary, "no serious problem") {
-		s.t.Errorf("the summary: got %s, want no good verdict", summary)
+	if summary := s.run("cluster get shop"); !strings.Contains(summary, "unknown for the others") {
+		s.t.Errorf("the summary: got %s, want the protections of this node unknown", summary)
 	}
 
 	plan, err := s.CSM(s.ctx, strings.Fields("migration plan -c shop --goal restart")...)
@@ -162,7 +162,7 @@ func (s *story) readdress(h *hosts.Host) {
 func (s *story) replace(lost *hosts.Host) {
 	h := s.cluster.Replace(lost, 22)
 
-	command := fmt.Sprintf("node replace shop/%s --ip %s --reason lost --script=false", h.Name(), h.Address())
+	command := fmt.Sprintf("node replace shop/%s --ip %s --config %s/cassandra.yaml --reason lost --script=false", h.Name(), h.Address(), h.Conf)
 	line := s.run(command + " --plan " + s.planOf(command+" --dry-run"))
 	s.awaitText(s.runJoin(h, line), "next: start Cassandra")
 
