@@ -114,7 +114,7 @@ type Instance struct {
 	// Process is the running Cassandra, or zero if it was not found in the process table. Zero does not mean that
 	// Cassandra is down: use Detect for that.
 	Process Process
-	// MovedTo is the other cassandra.yaml with which the node's Cassandra runs, or empty. Process then has only its Version.
+	// MovedTo is the other cassandra.yaml with which the node's Cassandra runs, or empty. Process then has only its Version and LogFile.
 	MovedTo string
 	Launch  Launch
 	// LinkSources are the local addresses of the internode links that Cassandra has opened. Read leaves them to its caller.

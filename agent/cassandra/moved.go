@@ -123,7 +123,7 @@ func (r *reader) findMove() {
 		}
 
 		// What the JVM says over JMX does not describe this file.
-		i.MovedTo, i.Process = other.ConfigPath, Process{Version: other.Process.Version}
+		i.MovedTo, i.Process = other.ConfigPath, Process{Version: other.Process.Version, LogFile: other.Process.LogFile}
 
 		moved := errMoved(i.ConfigPath, i.MovedTo)
 		r.add(Finding{Code: MovedCode, Severity: Error, Message: moved.Message, Remedy: moved.Remedy,

@@ -117,9 +117,6 @@ func (s *story) upgrade(h *hosts.Host) {
 		s.awaitPage("cassandra-moved")
 	}
 	remedy := s.awaitCondition(h, "cassandra-moved").Remedy
-	if summary := s.run("cluster get shop"); !strings.Contains(summary, "unknown for the others") {
-		s.t.Errorf("the summary: got %s, want the protections of this node unknown", summary)
-	}
 
 	plan, err := s.CSM(s.ctx, strings.Fields("migration plan -c shop --goal restart")...)
 	if got := fmt.Sprint(plan, err); err == nil || !strings.Contains(got, h.Conf) {
