@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/internal/safety"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // unenrolled takes the place of a liveness for ring members that are not nodes of CSM.
@@ -88,7 +89,8 @@ func (f Facts) Safety() (*safety.Verdict, *safety.Rule) {
 	if f.Members > len(c.Nodes) {
 		c.Nodes = append(c.Nodes, safety.Node{})
 	}
-	if f.HasDefaultPassword {
+	// The assessment may be from before the password was retired. From then on, only the agents' attempts count.
+	if f.HasDefaultPassword && !f.Declared.Requires(tlschange.NoDefaultPassword) {
 		c.Failed = []string{safety.DefaultPassword}
 	}
 

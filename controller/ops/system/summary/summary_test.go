@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/internal/safety"
 	"github.com/cassandra-security-manager/csm/internal/safety/safetytest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 const prod = "tenants/a/clusters/prod"
@@ -152,5 +153,10 @@ func TestTheRolesShowADefaultPasswordThatNoAgentHasTried(t *testing.T) {
 	f.Nodes[0].Safety = safety.Node{}
 	if got := Of(f).Safety; got.Level != safety.NotSafe {
 		t.Errorf("without an attempt: got %+v, want not safe", got)
+	}
+
+	f.Declared.Required = []string{tlschange.NoDefaultPassword}
+	if got := Of(f).Safety; len(got.Failed) > 0 {
+		t.Errorf("without an attempt, after the password was retired: got %+v, want no failed rule", got)
 	}
 }
