@@ -16,7 +16,7 @@ import (
 type Process struct {
 	// PID is 0 if the process table does not show it.
 	PID int
-	// Started is when it started; zero when that is not known.
+	// Started is when its JVM started; zero when that is not known.
 	Started time.Time
 	// ID differs after each restart, even if the PID does not. It is empty if Started is zero.
 	ID string
@@ -69,7 +69,7 @@ func (r *reader) process() {
 	}
 
 	r.args = optionsOf(p)
-	started, id := p.Start()
+	started, id := p.JVMStart()
 	if last := r.o.Last; id != "" && last != nil && last.Process.ID == id {
 		r.inst.Process = last.Process // an upgrade may have replaced its jars since
 		r.inst.Process.Started = started

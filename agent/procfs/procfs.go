@@ -139,6 +139,9 @@ func (s Status) BelongsTo(uid int) bool {
 	return known && effective == uid && s["Uid"][0] == s["Uid"][1]
 }
 
+// InOtherPIDNamespace reports whether the process runs in a container below the one of this table.
+func (s Status) InOtherPIDNamespace() bool { return len(s["NSpid"]) > 1 }
+
 // CapNetAdmin is the number of CAP_NET_ADMIN (capabilities(7)).
 const CapNetAdmin = 12
 
@@ -149,10 +152,13 @@ func (s Status) HasCapability(number uint) bool {
 }
 
 // Start returns when the process started, and an ID that no other process has. Both are zero if the start is not known.
-func (p Process) Start() (started time.Time, id string) {
+func (p Process) Start() (started time.Time, id string) { return p.startOf("stat") }
+
+// startOf reads the stat file of the process, or of one of its threads.
+func (p Process) startOf(file string) (started time.Time, id string) {
 	const startField = 19 // field 22, counted from the one after the program's name
 
-	stat := p.Read("stat")
+	stat := p.Read(file)
 	seconds, _, _ := strings.Cut(p.table.read("uptime"), " ")
 	now := time.Now()
 
