@@ -121,7 +121,7 @@ TIMED = ./agent/agenttest ./controller/platform/consensus ./controller/keys/hsm 
 IN_PROCESS = ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./packaging/... ./test/checks/... \
 	./test/cmd/... ./test/harness/... ./test/faults ./test/model/placement ./test/model/mutants ./test/model/securing ./test/interop/conformance
 # make test takes the core: what a certificate passes from its CA to Cassandra's ports, securing, and the replicated state.
-CORE = $(addprefix ./agent/,cassandra/... connection guard join links node/... probe relaunch restart selfcheck setup state survey yamledit) \
+CORE = $(addprefix ./agent/,cassandra/... connection guard join links node/... probe relaunch restart selfcheck setup state supervisor survey yamledit) \
 	$(addprefix ./controller/fleet/,. agentapi migration/canary move protection ring rollout rotation/phases) \
 	$(addprefix ./controller/,pki/authority pki/issuance pki/revocation platform/consensus/wal platform/state access/rbac) \
 	$(addprefix ./shared/,algorithm atomicfile certificate identity keystore tlschange validation) \

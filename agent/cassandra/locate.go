@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
+	"github.com/cassandra-security-manager/csm/agent/supervisor"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -94,13 +95,17 @@ func (s Search) usual(hidden int) (Located, error) {
 			return Located{Config: path, Source: "in a usual folder"}, nil
 		}
 	}
+	if hidden != 0 && procfs.Table(s.Proc).Process(hidden).Status().InOtherPIDNamespace() {
+		return Located{}, fault.New(fault.NotFound, "no-cassandra-yaml",
+			"Cassandra runs in a container (process %d), where this agent cannot manage it", hidden).Do("%s", supervisor.ContainerRecipe)
+	}
 	if hidden != 0 {
 		return Located{}, fault.New(fault.NotFound, "no-cassandra-yaml",
 			"Cassandra runs as process %d, but this user cannot see its %s", hidden, configName).
-			Do("run the command with sudo; if Cassandra runs in a container, run it there")
+			Do("run the command with sudo")
 	}
 	return Located{}, fault.New(fault.NotFound, "no-cassandra-yaml", "no Cassandra runs, and no usual folder has a %s", configName).
-		Do("name the file with --cassandra FILE")
+		Do("name the file with --cassandra FILE; if Cassandra runs in a container, %s", supervisor.ContainerRecipe)
 }
 
 // configAt accepts the file, its folder, or the top folder of a tarball. It returns "" if there is no such file.

@@ -69,6 +69,9 @@ func prepareChanges(g *cli.Global, h *setup.Host) {
 			g.Say("%-15s %s\n%-15s %s", "problem", f.Message, "  do", f.Remedy)
 		}
 	}
+	if found := h.Supervisor(); found != nil && site.Hook == "" && len(h.Cassandra.Stores) == 0 {
+		g.Say("%-15s %s\n%-15s %s", "supervisor", found.Why, "  do", found.Remedy)
+	}
 	if len(h.Cassandra.Stores) == 0 && (allowed || h.Config.Mode == "manage") {
 		warn(h.MakeStoreFolder())
 	}

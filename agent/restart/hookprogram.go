@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/cassandra-security-manager/csm/agent/supervisor"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -80,6 +81,11 @@ func (r *Runner) checkHook() error {
 	if program == "" {
 		r.hookCheck = hookCheck{}
 		return nil
+	}
+
+	// The hook may be older than the supervisor, or may have been written while Cassandra was stopped.
+	if err := supervisor.Find(r.Site.Read.Proc, r.inst.Process.PID, r.Site.Config).Refusal(); err != nil {
+		return err
 	}
 
 	version := program

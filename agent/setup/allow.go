@@ -7,11 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/restart"
+	"github.com/cassandra-security-manager/csm/agent/supervisor"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -39,9 +41,13 @@ func (h *Host) ProposeHook() (Hook, error) {
 		return Hook{}, fault.New(fault.Refused, "no-restart-hook", "cannot set up restarts of Cassandra: %s", why).
 			Do("use --allow edit; then restart the node when CSM says so, or write a hook (docs/guides/migration.md)")
 	}
+	if found := h.Supervisor(); found != nil {
+		return Hook{}, fault.New(fault.Refused, "no-restart-hook", "cannot set up restarts of Cassandra: %s", found.Why).Do("%s", found.Remedy)
+	}
+
 	switch unit, err := cassandraUnit(context.Background(), h.request.Search.Proc, h.Located.PID); {
-	case h.Located.PID == 1:
-		return refuse("the container would end with it")
+	case runtime.GOOS != "linux":
+		return refuse("the agent can start it again only on Linux")
 	case err != nil:
 		return refuse(err.Error())
 	case unit != "":
@@ -49,6 +55,11 @@ func (h *Host) ProposeHook() (Hook, error) {
 	}
 	self, err := os.Executable()
 	return h.relaunchHook(self), err
+}
+
+// Supervisor returns the program that must restart this Cassandra in place of the agent, or nil.
+func (h *Host) Supervisor() *supervisor.Supervisor {
+	return supervisor.Find(h.request.Search.Proc, h.Located.PID, h.Located.Config)
 }
 
 // relaunchHook returns a hook that runs csm-agent. Root may run the hook, so it gets a copy if another user can replace the program.

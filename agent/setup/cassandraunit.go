@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
+	"github.com/cassandra-security-manager/csm/agent/supervisor"
 	"github.com/cassandra-security-manager/csm/internal/systemd"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 )
@@ -50,7 +51,7 @@ func cassandraUnit(ctx context.Context, proc string, pid int) (string, error) {
 }
 
 // RestartUnit restarts the unit that runs the Cassandra of a cassandra.yaml, if there is one. With pid 0 it restarts the unit of
-// the previous call, whose Cassandra did not come back.
+// the previous call, whose Cassandra did not come back. It refuses a Cassandra that has another supervisor.
 func RestartUnit(ctx context.Context, config string, pid int) (found bool, err error) {
 	record := fmt.Sprintf("/run/csm-agent-%.8x.unit", sha256.Sum256([]byte(config))) // only root can write there
 	previous, _ := readBounded(record, 1024)
@@ -67,7 +68,7 @@ func RestartUnit(ctx context.Context, config string, pid int) (found bool, err e
 		}
 	}
 	if unit == "" {
-		return false, nil
+		return false, supervisor.Find("/proc", pid, config).Refusal()
 	}
 
 	// The hook's timeout applies, because a drain may take long.
