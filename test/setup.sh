@@ -11,6 +11,7 @@ say() { printf '%s\n' "$*" >&2; }
 # This comes first, because the bash of macOS cannot parse the rest.
 if [ "$(uname -s)" != Linux ]; then
   say "The demonstration and the tests need Linux, and this is $(uname -s). Run them in a Linux virtual machine."
+  say "With Docker or podman, \`docker compose up\` runs a whole trial here (docs/start/trial.md)."
   say "The command csm works here. It examines a cluster, and manages controllers that run elsewhere:"
   say "  go run ./controller/cmd/csm examine HOST"
   exit 1

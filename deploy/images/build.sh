@@ -12,7 +12,7 @@ export BUILDAH_FORMAT=docker DOCKER_BUILDKIT=1 # the OCI format has no health ch
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT
 install -m 644 "$here"/*.yaml "$context"
-install -m 755 "$here/csm-cassandra" "$programs"/csm* "$context"
+install -m 755 "$here"/{csm-cassandra,restart-cassandra} "$programs"/csm* "$context"
 
 for image in "$@"; do
   name=$IMAGE_PREFIX$image

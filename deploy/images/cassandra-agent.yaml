@@ -6,3 +6,6 @@ join: {method: token, file: /var/lib/csm-join/token}
 cassandra:
   - config: /var/lib/cassandra/conf/cassandra.yaml
     store_roots: [/var/lib/cassandra/tls]
+    manage_yaml: true
+    repair_yaml: true
+    hooks: {restart: restart-cassandra}

@@ -40,6 +40,7 @@ const (
 func Command() *cobra.Command {
 	var dir string
 	var port int
+	var allInterfaces bool
 	c := &cobra.Command{Use: "dev", Short: "Run a trial controller on this machine, and print the next commands", Args: cobra.NoArgs,
 		Long: "dev starts one controller on 127.0.0.1 with a root CA, an administrator, the cluster dev, its gateway and a context for csm.\n" +
 			"It runs until Ctrl-C and continues from its folder at the next start. It is for a Cassandra on the same machine.\n" +
@@ -53,14 +54,15 @@ func Command() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return run(cmd, f, port)
+			return run(cmd, f, port, allInterfaces)
 		}}
 	c.Flags().StringVar(&dir, "dir", "", "folder for the controller's state (default ~/.local/state/csm/dev)")
 	c.Flags().IntVar(&port, "port", 0, "first of seven ports (default: 9640, or the next free block)")
+	c.Flags().BoolVar(&allInterfaces, "all-interfaces", false, "let other hosts reach the API, the agents' port and the gateway, as a container needs")
 	return c
 }
 
-func run(cmd *cobra.Command, f folder, port int) error {
+func run(cmd *cobra.Command, f folder, port int, allInterfaces bool) error {
 	g := ui.Of(cmd)
 	quiet, err := ui.Log{Level: "error", Format: "text"}.Logger(g.Err)
 	if err != nil {
@@ -82,10 +84,14 @@ func run(cmd *cobra.Command, f folder, port int) error {
 	if err != nil {
 		return err
 	}
+	served := cfg
+	if allInterfaces {
+		served = onAllInterfaces(cfg)
+	}
 	ctx, stop := context.WithCancel(cmd.Context())
 	defer stop()
 	ready, ended := make(chan struct{}), make(chan error, 1)
-	go func() { ended <- server.Run(ctx, cfg, log, func() { close(ready) }) }()
+	go func() { ended <- server.Run(ctx, served, log, func() { close(ready) }) }()
 	select {
 	case err = <-ended:
 	case <-ready:

@@ -125,6 +125,7 @@ var ownWords = map[string]string{
 	"csm-controller backup":         "restore restore-archive",
 	"csm-controller backup restore": "--new-system-key",
 	"csm-controller config":         "check",
+	"csm-controller dev":            "--all-interfaces",
 	"csm-controller offline":        "issue",
 }
 

@@ -43,6 +43,12 @@ graphroot = "%[1]s/store"
 runroot = "%[1]s/run"
 `
 
+// wrapper runs podman in the engine's network namespace.
+const wrapper = `#!/bin/sh
+[ "$1" != build ] || { shift; set -- build $PODMAN_BUILD_FLAGS "$@"; }
+exec %s %s "$@"
+`
+
 // Engine is one podman with its images, containers and networks.
 type Engine struct {
 	// Host is where published ports appear.
@@ -73,7 +79,7 @@ func New(ctx context.Context, cache string) (e *Engine, err error) {
 	err = errors.Join(
 		os.WriteFile(e.dir+"/containers.conf", fmt.Appendf(nil, settings, e.dir), 0o600),
 		os.WriteFile(e.dir+"/storage.conf", fmt.Appendf(nil, storage, e.dir), 0o600),
-		os.WriteFile(e.dir+"/podman", fmt.Appendf(nil, "#!/bin/sh\nexec %s %s \"$@\"\n", strings.Join(e.Host.Enter(), " "), podman), 0o700))
+		os.WriteFile(e.dir+"/podman", fmt.Appendf(nil, wrapper, strings.Join(e.Host.Enter(), " "), podman), 0o700))
 	if err == nil {
 		err = e.importBase(ctx, cache)
 	}

@@ -47,6 +47,10 @@ func (e engine) compose() {
 	shell(e.guideSteps("csm() {"))
 	e.query(dir, "CREATE KEYSPACE kept WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
 
+	// Release 1.0.0 left only these two files in the folder.
+	e.podman("exec", cassandraName, "find", "/var/lib/cassandra/conf", "-mindepth", "1",
+		"-not", "-name", "cassandra.yaml", "-not", "-name", "cassandra-rackdc.properties", "-delete")
+
 	previous := e.address(controllerName) + " " + e.address(cassandraName)
 	e.podman("stop", "--time", "120", cassandraName)
 	e.want(e.podman("inspect", "--format", "exit {{.State.ExitCode}}", cassandraName), "exit 0")

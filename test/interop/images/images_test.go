@@ -35,15 +35,7 @@ type engine struct {
 
 func TestImages(t *testing.T) {
 	tier.Full(t) // builds and runs containers
-	shared, err := containers.New(t.Context(), root+"/build/containers")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := shared.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	shared := newEngine(t).Engine
 	engine{shared, t}.build()
 	for _, part := range []struct {
 		name string
@@ -53,11 +45,24 @@ func TestImages(t *testing.T) {
 		{"a controller survives SIGTERM during writes and a new address", engine.controllerFaults},
 		{"an agent installs a certificate", engine.agentInstalls},
 		{"the PKCS11 variant keeps a CA in an HSM", engine.hsm},
-		{"compose", engine.compose},
 		{"another architecture", engine.crossBuild},
 	} {
 		t.Run(part.name, func(t *testing.T) { part.run(engine{shared, t}) })
 	}
+}
+
+func newEngine(t *testing.T) engine {
+	t.Helper()
+	e, err := containers.New(t.Context(), root+"/build/containers")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := e.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return engine{e, t}
 }
 
 func (e engine) must(out string, err error) string {
