@@ -86,7 +86,7 @@ func TestTheRecipeSecuresAContainerOfTheOfficialImage(t *testing.T) {
 	e.shell(start[strings.Index(start, "csm()"):] + recipe)
 	e.eventually("shop1", "the agents edit and restart", "exec", trialController, "csm", "cluster", "secure", "shop", "--dry-run")
 	csm := e.csmIn(trialController)
-	t.Log(csm("cluster", "secure", "shop", "--yes"))
+	csm("cluster", "secure", "shop", "--yes")
 	client := e.clientOf(trialController, "shop")
 	e.wantSecured("shop1", e.address("shop1"), client)
 	e.must("", e.cql(e.address("shop1"), client.tls, client.password, createTable))
@@ -121,7 +121,7 @@ func TestCSMCassandraGetsEveryProtection(t *testing.T) {
 	c.found()
 	c.csm("cluster", "create", "prod", "--ca", "root")
 	address := regexp.MustCompile(`\d+$`).ReplaceAllString(c.address(c.name), "200")
-	join := regexp.MustCompile(`csm-agent join.*`).FindString(c.csm("cluster", "join-command", "prod/n1", "--ip", address, "--dns", "localhost"))
+	join := c.csm("cluster", "join-command", "prod/n1", "--ip", address, "--dns", "localhost")
 	create := func(options ...string) {
 		t.Helper()
 		c.podman("rm", "--force", "--ignore", "--time", "120", "n1")
@@ -132,7 +132,7 @@ func TestCSMCassandraGetsEveryProtection(t *testing.T) {
 
 	create()
 	c.eventually("n1", "the agents edit and restart", c.cli("cluster", "secure", "prod", "--dry-run")...)
-	t.Log(c.csm("cluster", "secure", "prod", "--yes", "--quiet-period", "0s"))
+	c.csm("cluster", "secure", "prod", "--yes", "--quiet-period", "0s")
 	c.podman(c.command("--detach", "--name", "shell", "--entrypoint", "sleep", "--user", "65532", "--env", "HOME=/home/csm",
 		"--workdir", "/home/csm", prefix+"csm-cassandra", "infinity")...)
 	client := c.clientOf("shell", "prod")
