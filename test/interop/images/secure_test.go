@@ -86,7 +86,7 @@ func TestTheRecipeSecuresAContainerOfTheOfficialImage(t *testing.T) {
 	e.shell(start[strings.Index(start, "csm()"):] + recipe)
 	e.eventually("shop1", "the agents edit and restart", "exec", trialController, "csm", "cluster", "secure", "shop", "--dry-run")
 	csm := e.csmIn(trialController)
-	csm("cluster", "secure", "shop", "--yes")
+	csm("cluster", "secure", "shop", "--skip", "endpoints", "--yes")
 	client := e.clientOf(trialController, "shop")
 	e.wantSecured("shop1", e.address("shop1"), client)
 	e.must("", e.cql(e.address("shop1"), client.tls, client.password, createTable))
@@ -121,12 +121,13 @@ func TestCSMCassandraGetsEveryProtection(t *testing.T) {
 	c.found()
 	c.csm("cluster", "create", "prod", "--ca", "root")
 	address := regexp.MustCompile(`\d+$`).ReplaceAllString(c.address(c.name), "200")
-	join := c.csm("cluster", "join-command", "prod/n1", "--ip", address, "--dns", "localhost")
+	join := c.csm("cluster", "join-command", "prod/n1", "--ip", address, "--dns", "n1,localhost")
 	create := func(options ...string) {
 		t.Helper()
 		c.podman("rm", "--force", "--ignore", "--time", "120", "n1")
-		options = append(options, "--detach", "--name", "n1", "--network", c.name, "--ip", address, "--tmpfs", "/tmp:exec,mode=1777",
-			"--volume", "n1:/var/lib/cassandra", "--env", "CASSANDRA_ADDRESS="+address, "--env", "CSM_JOIN_COMMAND="+join, prefix+"csm-cassandra")
+		options = append(options, "--detach", "--name", "n1", "--hostname", "n1", "--network", c.name, "--ip", address,
+			"--tmpfs", "/tmp:exec,mode=1777", "--volume", "n1:/var/lib/cassandra",
+			"--env", "CASSANDRA_ADDRESS="+address, "--env", "CSM_JOIN_COMMAND="+join, prefix+"csm-cassandra")
 		c.podman(confined(options...)...)
 	}
 
