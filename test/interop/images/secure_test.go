@@ -60,7 +60,7 @@ func TestComposeUpIsAWholeTrial(t *testing.T) {
 	e.must("", e.cql("127.0.0.1", client.tls, client.password, createTable))
 	e.wantEveryProtection(again, "dev", "exec", again, "csm")
 	e.eventually(again, "https://127.0.0.1:9640/", "logs", again)
-	e.eventually(again, "Secured", "exec", again, "csm", "status")
+	e.eventually(again, "Secured", "exec", again, "csm", "cluster", "get", "dev")
 }
 
 func TestTheRecipeSecuresAContainerOfTheOfficialImage(t *testing.T) {
