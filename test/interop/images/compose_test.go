@@ -48,8 +48,8 @@ func (e engine) compose() {
 	e.query(dir, "CREATE KEYSPACE kept WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
 
 	// Release 1.0.0 left only these two files in the folder.
-	e.podman("exec", cassandraName, "find", "/var/lib/cassandra/conf", "-mindepth", "1",
-		"-not", "-name", "cassandra.yaml", "-not", "-name", "cassandra-rackdc.properties", "-delete")
+	e.podman("exec", cassandraName, "find", "/var/lib/cassandra/conf", "-mindepth", "1", "-maxdepth", "1",
+		"-not", "-name", "cassandra.yaml", "-not", "-name", "cassandra-rackdc.properties", "-exec", "rm", "-r", "{}", "+")
 
 	previous := e.address(controllerName) + " " + e.address(cassandraName)
 	e.podman("stop", "--time", "120", cassandraName)
