@@ -126,6 +126,7 @@ func (e *Engine) Close() error {
 	// `rm --all` alone fails on the dependencies that Compose sets within its pod.
 	_, stopErr := e.Podman(context.Background(), "stop", "--all", "--time", "0")
 	_, podErr := e.Podman(context.Background(), "pod", "rm", "--all", "--force")
+	_, _ = e.Podman(context.Background(), "rm", "--all", "--force") // may leave a container whose network another one shares
 	_, err := e.Podman(context.Background(), "rm", "--all", "--force")
 	_ = exec.Command("umount", e.dir+"/store/overlay").Run() // podman may leave its own bind mount behind
 	return errors.Join(stopErr, podErr, err, os.RemoveAll(e.dir))
