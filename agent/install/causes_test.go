@@ -8,8 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
+	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -55,5 +58,38 @@ func TestACertificateWithoutAVerifiedSourceAddressIsRefused(t *testing.T) {
 	}
 	if err := renew(3, source.AsSlice()); err != nil {
 		t.Errorf("a renewal that keeps it: %v", err)
+	}
+}
+
+func TestARunningNodeWithANewAddressGetsItsCertificate(t *testing.T) {
+	w := running(t, keystore.PEM)
+	listening, moved := *w.node.Instance(), netip.MustParseAddr("127.0.0.2")
+	w.opts = append(w.opts, func(o *install.Options) {
+		o.Detect = func(ctx context.Context, _ *cassandra.Instance) cassandra.Presence {
+			return listening.Detect(ctx)
+		}
+		o.Probe = func(ctx context.Context, q probe.Request) probe.Result {
+			r := probe.Probe(ctx, q)
+			leaf, err := x509.ParseCertificate(q.Certificate.Certificate[0])
+			if q.Kind == internode && (err != nil || leaf.VerifyHostname(q.Local.String()) != nil) {
+				r.Verdict, r.Accepted = agentv1.Verdict_VERDICT_REFUSED, false
+			}
+			return r
+		}
+	})
+	renew := func(verifiesEndpoints bool) error {
+		p := w.plan(2)
+		leaf := w.ca.Leaf(func(c *x509.Certificate) { c.IPAddresses = append(c.IPAddresses, moved.AsSlice()) })
+		p.Key, p.Chain = leaf.Key, leaf.Chain
+		p.Instance.Internode.EndpointVerification, p.Instance.Listen = verifiesEndpoints, moved
+		_, err := w.installer().Run(t.Context(), p)
+		return err
+	}
+
+	if err := renew(false); !fault.HasReason(err, "baseline-failed") {
+		t.Errorf("a refusal that the address does not explain: got %v, want baseline-failed", err)
+	}
+	if err := renew(true); err != nil {
+		t.Errorf("with endpoint verification: got %v, want no error", err)
 	}
 }

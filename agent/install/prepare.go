@@ -333,11 +333,27 @@ func (t *transaction) baseline(ctx context.Context) error {
 				port.Address, port.Port, algorithm.Name(t.new.key.Leaf().PublicKey)).
 				Do("use P-384 or RSA-4096 for certificates of this node; nothing was changed")
 		}
-		if r.Verdict != agentv1.Verdict_VERDICT_ACCEPTED && !t.plan.NoWayBack {
+		isExplained := r.Verdict == agentv1.Verdict_VERDICT_REFUSED && t.addsSourceAddress(port)
+		if r.Verdict != agentv1.Verdict_VERDICT_ACCEPTED && !t.plan.NoWayBack && !isExplained {
 			return fault.New(fault.Refused, "baseline-failed",
 				"%s:%d does not accept the certificate in place before the install: %s", port.Address, port.Port, r.Detail).
 				Do("`csm-agent probe` shows each port; nothing was changed")
 		}
 	}
 	return t.identityAccepted(ctx)
+}
+
+// addsSourceAddress reports whether the port verifies endpoints, and only the new leaf has the address that the probe comes from.
+// The port then refuses the old leaf, as all peers do since the node got that address.
+func (t *transaction) addsSourceAddress(port cassandra.Port) bool {
+	inst := t.site.Instance
+	isVerified := port.Kind == agentv1.PortKind_PORT_KIND_INTERNODE && inst.Internode.EndpointVerification
+	if !isVerified || t.old.key == nil || t.new.key == nil {
+		return false
+	}
+
+	has := func(p pair) bool {
+		return slices.Contains(certificate.OfCertificate(p.key.Leaf()).IPs, localFor(inst, port))
+	}
+	return has(t.new) && !has(t.old)
 }
