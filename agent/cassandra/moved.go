@@ -62,13 +62,13 @@ func (i *Instance) dataDirs() (dirs []string) {
 	return dirs
 }
 
-// otherCassandras reads the files of the Cassandras that run with another one than config. It leaves out those in a container,
-// and those that this user may not inspect: any user can start a process that looks like Cassandra.
+// otherCassandras reads the files of the Cassandras that run with another one than config. It leaves out those in a container
+// or another network, and those that this user may not inspect: any user can start a process that looks like Cassandra.
 func (o Options) otherCassandras(processes []procfs.Process, config string) (others []*Instance) {
 	o.Last, o.JVM, o.WorkDir, o.LastWorkDir, o.findsMove = nil, nil, "", "", false
 
 	for _, p := range processes {
-		if !p.IsCassandra() || !mayInspect(p) {
+		if !p.IsCassandra() || !mayInspect(p) || o.inOtherNetwork(p) {
 			continue
 		}
 		path := configOf(p.Args, p.Link("cwd"))
@@ -87,6 +87,12 @@ func (o Options) otherCassandras(processes []procfs.Process, config string) (oth
 		others = append(others, other)
 	}
 	return others
+}
+
+// inOtherNetwork reports whether a process is in another network namespace, where the same address is another node's.
+func (o Options) inOtherNetwork(p procfs.Process) bool {
+	own, its := procfs.Table(o.Proc).Process(os.Getpid()).Link("ns/net"), p.Link("ns/net")
+	return own != "" && its != "" && own != its
 }
 
 func mayInspect(p procfs.Process) bool {

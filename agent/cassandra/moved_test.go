@@ -1,9 +1,11 @@
 package cassandra_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -54,6 +56,21 @@ func TestACassandraWithThePortOrTheDataOfANodeIsThatNode(t *testing.T) {
 				t.Errorf("remedy: got %q, want %s in it", findings[at].Remedy, other)
 			}
 		})
+	}
+}
+
+func TestTheSameAddressInAnotherNetworkIsAnotherNode(t *testing.T) {
+	f := newFolder(t)
+	f.startElsewhere(f.yaml(), "10.0.0.1:7000")
+	for pid, network := range map[int]string{7: "net:[1]", os.Getpid(): "net:[2]"} {
+		folder := filepath.Join(f.proc, strconv.Itoa(pid), "ns")
+		if err := errors.Join(os.MkdirAll(folder, 0o700), os.Symlink(network, filepath.Join(folder, "net"))); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if i, _ := f.read(f.yaml()); i.MovedTo != "" {
+		t.Errorf("got a move to %s, want none", i.MovedTo)
 	}
 }
 

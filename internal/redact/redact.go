@@ -25,6 +25,7 @@ var secretForms = []*regexp.Regexp{
 var labelledForms = []*regexp.Regexp{
 	regexp.MustCompile(`(?i)\b((?:Bearer|Authorization"?:[ \t]*"?\w+)[ \t]+)[^\s"]+`),
 	regexp.MustCompile(`(?i)((?:` + secretWords + `)\w*"?[ \t]*[=:][ \t]*)(?:"[^"\n]*"?|'[^'\n]*'?|\S+)`),
+	regexp.MustCompile(`(\s(?:-u|--user)[ \t=]*['"]?[^\s:]+:)\S+`), // curl's login
 	regexp.MustCompile(`(?i)(\s--?[\w-]*(?:` + secretWords + `)[ \t]+)\S+`),
 }
 

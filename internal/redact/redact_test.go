@@ -20,6 +20,7 @@ func TestTheOutputOfAProgramLosesItsSecrets(t *testing.T) {
 		`got {"password": "hunter 2", "user": "ada"}`:    `got {"password": …, "user": "ada"}`,
 		"Authorization: Basic aHVudGVyMg== refused":      "Authorization: Basic … refused",
 		"+ step ca sign --token hunter2 n1.csr":          "+ step ca sign --token … n1.csr",
+		"+ curl -u ada:hunter2 ca.example":               "+ curl -u ada:… ca.example",
 		"bad hvs.CAESIJ0123456789abcdef":                 "bad hvs.…",
 		"read " + key:                                    "read -----BEGIN EC PRIVATE KEY-----…",
 		"the CA refuses n1.example: no such zone":        "the CA refuses n1.example: no such zone",

@@ -60,8 +60,8 @@ func (s Store) HasForgottenCA(ctx context.Context, q state.Querier, since uint64
 
 // ForgottenCARemedy says how to end the wait of such stores.
 func ForgottenCARemedy(cluster string) string {
-	return fmt.Sprintf("name that CA again with `csm cluster set-cql-ca %s --ca CA --reason WHY`, after `csm ca set-signer` if the backup "+
-		"lacks it; --own gives the port CSM's certificate", resource.Last(cluster))
+	return fmt.Sprintf("repeat your newest set-signer command, if it is newer than the backup; then run "+
+		"`csm cluster set-cql-ca %s --ca CA --reason WHY`; --own gives the port CSM's certificate", resource.Last(cluster))
 }
 
 type anchor struct {

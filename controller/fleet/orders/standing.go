@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -33,6 +34,14 @@ type Standing struct {
 	// UnderRevoked have a chain with a revoked CA, whichever CA the cluster names now. RevokedCA is that of the first.
 	UnderRevoked []string
 	RevokedCA    *authority.Issuer
+	// CutShort have a chain in which a CA ends before the node's own certificate.
+	CutShort []ShortChain
+}
+
+// ShortChain is a chain of another CA on a node. Node and Authority are full names.
+type ShortChain struct {
+	Node, Authority string
+	End             time.Time
 }
 
 // noteRevoked adds a node if the chain of its order has a revoked CA. known caches the authorities.
@@ -100,6 +109,9 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 		if err := s.noteRevoked(ctx, q, Order{Node: x.node, Authority: x.authority, Chain: x.chain}, cas); err != nil {
 			return s, err
 		}
+		if !x.cutAt.IsZero() {
+			s.CutShort = append(s.CutShort, ShortChain{x.node, x.authority, x.cutAt})
+		}
 		if trustsAny(x.facts, s.Roots) {
 			s.Trusting = append(s.Trusting, x.node)
 		}
@@ -138,14 +150,17 @@ type standingStore struct {
 	proven                 []byte
 	isSeparate, isManaged  bool
 	facts                  *agentv1.StoreFacts
+	cutAt                  time.Time // the end of the order's chain, if that is before the end of its leaf
 }
 
 func readStandingStores(ctx context.Context, q state.Querier, cluster string) ([]standingStore, error) {
 	return state.Collect(ctx, q, func(r state.Scanner) (x standingStore, _ error) {
-		return x, r.Scan(&x.node, &x.names, state.Proto(&x.facts), &x.proven, &x.authority, &x.chain, &x.weak, &x.isManaged, &x.isSeparate)
+		return x, r.Scan(&x.node, &x.names, state.Proto(&x.facts), &x.proven, &x.authority, &x.chain, &x.weak, &x.isManaged, &x.isSeparate,
+			state.Millis(&x.cutAt))
 	}, `SELECT s.node, coalesce((SELECT names FROM nodes WHERE name = s.node), ''), coalesce(s.facts, x''), s.proven_sha256,
 		coalesce(o.authority, ''), coalesce(o.chain, ''), coalesce(o.weak, ''), s.wanted_sha256 IS NOT NULL,
-		s.store = 'client' OR o.name IS NOT NULL OR EXISTS (SELECT 1 FROM stores p WHERE p.node = s.node AND p.store = 'peers')
+		s.store = 'client' OR o.name IS NOT NULL OR EXISTS (SELECT 1 FROM stores p WHERE p.node = s.node AND p.store = 'peers'),
+		coalesce((SELECT s.not_after_ms FROM certificates c WHERE c.sha256 = o.leaf_sha256 AND s.not_after_ms < c.not_after), 0)
 		FROM stores s LEFT JOIN signer_orders o ON o.node = s.node AND o.store = s.store AND o.leaf_sha256 = s.leaf_sha256
 		WHERE `+state.Below("s.node")+` ORDER BY s.node`, cluster)
 }

@@ -166,9 +166,14 @@ func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust
 			return err
 		}
 
+		var exception string
+		if len(forgotten) > 0 {
+			exception = ", except on the CQL ports above"
+		}
+
 		c.follow = follow
 		c.add(health.Warning, "changed their certificate or truststore after the backup", changed,
-			fmt.Sprintf("on resume, they get a certificate of the CA %s, one node at a time", signers))
+			fmt.Sprintf("on resume, they get a certificate of the CA %s, one node at a time", signers)+exception)
 	}
 	c.add(health.Warning, "changed after the backup, in which they have another CA's certificate",
 		nodes(func(s ahead.Store) bool { return s.Changed && s.Foreign }), "CSM does not renew them until a rotation takes them over")
@@ -228,7 +233,7 @@ func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]he
 				return nil, err
 			}
 			if !t.Released && len(forgotten) > 0 {
-				found = append(found, cqlCAForgotten.On(cluster, "the CQL ports of %d nodes are not renewed: the cluster named their CA "+
+				found = append(found, cqlCAForgotten.On(cluster, "CQL ports that are not renewed: %d; the cluster named their CA "+
 					"only after the restored backup", len(forgotten)).From(status.Time).Do(ahead.ForgottenCARemedy(cluster)))
 			}
 		}

@@ -47,7 +47,8 @@ func (s Service) roleFindings(ctx context.Context, cluster string) []RestoreFind
 	}
 	const applyNewest = "apply your newest file of roles. Without -f, `csm db apply` returns to the backup's roles"
 	found := appendNamed(nil, health.Warning, ring+": database roles of CSM that the backup does not know", d.Unknown,
-		"CSM does not end them. Apply your newest file of roles, and drop those that should not stay")
+		"CSM does not end them. Apply your newest file of roles, and drop those that should not stay. "+
+			"Keep those of `csm cluster secure --app NAME`, which no backup lists")
 	found = appendNamed(found, health.Warning, ring+": database roles that the ring no longer has", d.Dropped,
 		"revoke their bundles and delete single roles again; then "+applyNewest)
 	return appendNamed(found, health.Warning, ring+": database roles that differ on the ring", d.Changed, applyNewest)

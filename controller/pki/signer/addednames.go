@@ -83,5 +83,6 @@ func addedNamesRemedy(entries AddedNames) string {
 	if flags == "" {
 		return "have the CA add no names"
 	}
-	return "have the CA add no names, or repeat `csm ca set-signer` with --reason and" + clip.Ellipsis(flags, 600)
+	return "have the CA add no names, or return this answer again after you have repeated your `csm ca set-signer` with all its flags, " +
+		"--reason and" + clip.Ellipsis(flags, 600)
 }

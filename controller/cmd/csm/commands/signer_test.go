@@ -89,6 +89,12 @@ func (n orderingNode) mustOrder() *x509.CertificateRequest {
 // install makes the move that installs the target's certificate.
 func (n orderingNode) install(leaf *x509.Certificate) {
 	n.t.Helper()
+	n.installUntil(leaf, leaf.NotAfter)
+}
+
+// installUntil is install for a chain that ends at the given time.
+func (n orderingNode) installUntil(leaf *x509.Certificate, end time.Time) {
+	n.t.Helper()
 	ctx, a, target := n.t.Context(), n.agent, n.targetOf(n.agent).Stores[0]
 	if chain := target.Signing.Chain; len(chain) != 2 || !bytes.Equal(chain[0], leaf.Raw) {
 		n.t.Fatalf("got a chain of %d certificates, want the answer and its issuer", len(chain))
@@ -107,7 +113,7 @@ func (n orderingNode) install(leaf *x509.Certificate) {
 
 	sum := certificate.Fingerprint(leaf.Raw)
 	n.must(n.propose(state.Proposal{Command: &clusterv1.ServeSignerOrder{Claim: claim, LeafSha256: sum[:]}}))
-	a.Store.LeafSha256, a.Store.KeystoreSha256, a.Store.NotAfter = sum[:], sum[:], timestamppb.New(leaf.NotAfter)
+	a.Store.LeafSha256, a.Store.KeystoreSha256, a.Store.NotAfter = sum[:], sum[:], timestamppb.New(end)
 	a.Store.State = agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN
 	n.must(n.w.Fleet.Complete(ctx, a.UID, a.Incarnation, &agentv1.ReportMoveRequest{Claim: claim, Store: a.Store, AfterSha256: sum[:],
 		Outcome: agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN}))

@@ -63,6 +63,21 @@ func TestARenewedIntermediateIsInstalled(t *testing.T) {
 	}
 }
 
+func TestAnIntermediateThatEndsSoonIsReportedWithItsRemedy(t *testing.T) {
+	t.Parallel()
+	n := newOrderingNode(newUser(t), "person")
+	leaf := n.underEndingCA()
+	n.installUntil(leaf, n.issuing.Certificate.NotAfter)
+
+	n.wantCondition("cql-ca-expires", "critical")
+	n.wantText(n.finding("cql-ca-expires").Next, "csm ca answer corp issuing.pem")
+
+	n.answers(0, "accepted, expires in 90d", n.root.Certify(n.issuing, nil).Certificate)
+	n.wantCondition("cql-ca-expires", "critical")
+	n.install(leaf)
+	n.wantCondition("cql-ca-expires", "")
+}
+
 func TestOrdersKeepTheRulesOfTheLastReleaseUntilTheUpgradeIsFinalized(t *testing.T) {
 	t.Parallel()
 	w := resttest.Start(t, resttest.Options{Unfinalized: true})

@@ -39,6 +39,9 @@ var (
 		Check: health.CheckAgents, Advice: true, Doc: "A node's truststore holds the root of the CA that should only sign for its CQL port."})
 	revokedChain = health.Define(health.Kind{Type: "cql-ca-revoked", Scope: health.Cluster, Severity: health.Error,
 		Check: health.CheckAgents, Runbook: "ca-compromised", Doc: "A CQL port serves a chain of another CA in which a CA is revoked."})
+	endingChain = health.Define(health.Kind{Type: "cql-ca-expires", Scope: health.Cluster, Severity: health.Warning, Worst: health.Error,
+		Check: health.CheckExpiry,
+		Doc:   "A CA in the chain of a CQL port expires within 21 days, before the node's certificate. It is an error in the last 7 days."})
 	weakChain = health.Define(health.Kind{Type: "cql-ca-weak", Scope: health.Cluster, Severity: health.Warning,
 		Check: health.CheckRules, Advice: true, Doc: "The CQL ports serve a chain of another CA that is below CSM's minimum."})
 )
@@ -58,7 +61,7 @@ func (s service) conditions(ctx context.Context) ([]health.Condition, error) {
 			if err != nil {
 				return nil, err
 			}
-			out = append(out, judgeStanding(cluster, x)...)
+			out = slices.Concat(out, judgeStanding(cluster, x), judgeShortChains(cluster, x.CutShort, now))
 		}
 
 		unanswered, err := orders.Unanswered(ctx, q, "")
@@ -112,6 +115,21 @@ func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
 			Do("have the CA sign with SHA-384 under keys of P-384 or RSA-4096"))
 	}
 	return out
+}
+
+// judgeShortChains reports a CA that ends soon. To the schedule of renewals, its chain looks like a short-lived certificate.
+func judgeShortChains(cluster string, all []orders.ShortChain, now time.Time) []health.Condition {
+	ending := slices.DeleteFunc(slices.Clone(all), func(c orders.ShortChain) bool { return c.End.Sub(now) > health.LeafWarning })
+	if len(ending) == 0 {
+		return nil
+	}
+
+	first := slices.MinFunc(ending, func(a, b orders.ShortChain) int { return a.End.Compare(b.End) })
+	ca := resource.Last(first.Authority)
+	c := endingChain.On(cluster, "a CA of %s expires at %s, and with it the chain of %s (nodes with such a chain: %d)", ca,
+		first.End.UTC().Format(time.RFC3339), resource.Last(first.Node), len(ending)).WorstIf(first.End.Sub(now) <= health.LeafError)
+	return []health.Condition{c.Fix("have the intermediate renewed, and run {}; or have the nodes' next orders signed by another CA",
+		"csm ca answer "+ca+" issuing.pem")}
 }
 
 func judgeRevokedChain(cluster string, x orders.Standing) health.Condition {

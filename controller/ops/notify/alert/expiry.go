@@ -215,7 +215,7 @@ func expiryRemedy(first warning) string {
 		if resource.Segment(first.Group, "clusters") == "" {
 			return "renew them, then run `csm certificate import` with the same --source, or with --remove"
 		}
-		return "replace or remove the files; the agent's next scan resolves this alert"
+		return "renew the certificates, or remove files that nothing uses; the agent's next scan resolves this alert"
 	}
 	if first.Holder != "" {
 		return fmt.Sprintf("`csm app holder list %s -T %s -o wide` shows why; repair `csm app refresh` on each host, or dismiss the holder",
