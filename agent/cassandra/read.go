@@ -75,7 +75,8 @@ func (o Options) Read(configPath string) (*Instance, []Finding, error) {
 	}
 	if err != nil {
 		return nil, nil, fault.Wrap(err, fault.NotFound, "no-cassandra-yaml", "cannot read %s", path).
-			Do("name Cassandra's configuration in agent.yaml, under cassandra: [{config: ...}], and let the agent's user read it")
+			Do("name Cassandra's configuration with `csm-agent join --start --cassandra FILE`, or in agent.yaml under " +
+				"cassandra: [{config: ...}], and let the agent's user read it")
 	}
 	o.findsMove = true
 	i, findings, err := o.parse(path, data)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -37,7 +38,7 @@ func sayNextCommand(g *cli.Global, h *setup.Host) {
 }
 
 // awaitPrepared waits until a stopped node of a secured cluster has its settings and stores, and says what to do next.
-// It ignores a status from before since.
+// It ignores a status from before since, and one about the file that the node has just left.
 func awaitPrepared(ctx context.Context, g *cli.Global, h *setup.Host, since time.Time) error {
 	if !awaitsFirstStart(h) {
 		return nil
@@ -48,7 +49,7 @@ func awaitPrepared(ctx context.Context, g *cli.Global, h *setup.Host, since time
 		p, missing := s.Protections, whyUnprepared(s)
 
 		switch {
-		case !p.Informed || s.Updated.Before(since):
+		case !p.Informed || s.Updated.Before(since) || !isSameFile(s.Config, h.Located.Config):
 			if time.Since(began) > informedWithin {
 				g.Say("no controller has answered the agent yet; check `csm-agent status` before you start Cassandra")
 				return nil
@@ -72,6 +73,12 @@ func awaitPrepared(ctx context.Context, g *cli.Global, h *setup.Host, since time
 		}
 	}
 	return ctx.Err()
+}
+
+func isSameFile(a, b string) bool {
+	first, errA := os.Stat(a)
+	second, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(first, second)
 }
 
 // whyUnprepared says what the node lacks for its first start, or "".

@@ -1,6 +1,7 @@
 package install_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -36,6 +37,23 @@ func TestALostFolderComesBackWithItsStoresEachTime(t *testing.T) {
 		}
 		if got := w.installer().Facts(w.site()); got.State != want {
 			t.Errorf("got %s (%s), want %s", got.State, got.Detail, want)
+		}
+	}
+}
+
+func TestDeletedStoresAreNeverContested(t *testing.T) {
+	w := running(t, keystore.PEM)
+	want := w.keystoreSum()
+
+	for range 3 {
+		if err := errors.Join(os.Remove(w.store.KeystorePath), os.Remove(w.store.TruststorePath)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := w.installer().Restore(t.Context(), w.site()); err != nil {
+			t.Fatal(err)
+		}
+		if got := w.keystoreSum(); got != want {
+			t.Fatalf("got the keystore %x, want %x", got, want)
 		}
 	}
 }

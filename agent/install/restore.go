@@ -68,7 +68,9 @@ func (t *transaction) restore(ctx context.Context) (*Outcome, error) {
 		}
 	}
 	if !t.rec.interrupted(disk) {
-		t.rec.countForeign(t.i.o.Clock.Now())
+		if disk.keystore.Exists || disk.truststore.Exists { // a deleted folder shows no rival
+			t.rec.countForeign(t.i.o.Clock.Now())
+		}
 		foreign := disk.snapshot(0)
 		t.rec.Restoring = &foreign
 		if err := t.f.saveRecord(t.rec); err != nil {

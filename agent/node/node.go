@@ -352,6 +352,9 @@ func (n *Node) step(ctx context.Context) time.Time {
 	acted := false
 	var next time.Time
 	for _, s := range n.storesNow() {
+		if n.inst == nil { // cassandra.yaml was lost while another store changed
+			break
+		}
 		n.forgetKept(ctx, s)
 		a := decide.Next(n.view(s))
 		n.note(s.Name, a)

@@ -158,7 +158,7 @@ func (h *Host) readIdentity() error {
 		!r.fromFile && resource.Last(r.Cluster) != resource.Segment(id.Node, "clusters") {
 		return fault.New(fault.Conflict, "joined-as-other", "the agent of %s has already joined as %s, for %s",
 			r.Path, resource.Short(id.Node), cmp.Or(h.knownInstance().Config, h.Located.Config)).
-			Do("to move the node to another folder, stop its Cassandra first; "+
+			Do("to move the node to another folder, stop its Cassandra, and keep its address and port or its data folders in the new file; "+
 				"for a second Cassandra on this host add --config OTHER.yaml --cassandra FILE; %s", startOver)
 	}
 	if r.Rejoin && !h.joinedWithThisToken() {
