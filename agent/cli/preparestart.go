@@ -31,7 +31,7 @@ func remakeFolders(cmd *cobra.Command, conf config.Config, in config.Instance) (
 	// The agent's user chooses the content, owner and mode of the copies, so root must not write them for it.
 	owner, _ := storefs.FolderOwner(conf.Folder(in))
 	if owner > 0 || whyStoppedOffline(conf, in, cli.Of(cmd).Now()) != nil {
-		return false, nil
+		return false, nil //nolint:nilerr // a freeze or a hold is no failure
 	}
 
 	inst, _, err := nodestatus.Reading(conf, in).Read(in.Config)
