@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"regexp"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 )
 
 // decode reads the only document of a file into the struct v, and reports problems to p.

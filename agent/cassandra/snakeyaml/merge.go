@@ -1,7 +1,7 @@
 package snakeyaml
 
 import (
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 )
 
 // mergeTag is the tag of the key << (yaml.org/type/merge).

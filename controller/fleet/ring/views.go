@@ -14,7 +14,7 @@ import (
 	"net/netip"
 	"slices"
 
-	lru "github.com/hashicorp/golang-lru"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -286,7 +286,7 @@ type decodedView struct {
 
 // decodedViews holds recent views by their hash, because all nodes of a ring report the same one. An entry cannot be outdated.
 // It has room for the views of a large rack that restarts.
-var decodedViews, _ = lru.New(192) // fails only for a size below one
+var decodedViews, _ = lru.New[string, *decodedView](192) // fails only for a size below one
 
 // heldViews returns the hashes of a cluster's views. A lookup of each would read the bodies that it passes, which are large.
 func heldViews(ctx context.Context, q state.Querier, cluster string) (map[string]bool, error) {
@@ -301,8 +301,7 @@ func heldViews(ctx context.Context, q state.Querier, cluster string) (map[string
 
 // readView reads a view that the state holds.
 func readView(ctx context.Context, q state.Querier, x viewRow) (*decodedView, error) {
-	cached, _ := decodedViews.Get(string(x.sum))
-	if d, isDecoded := cached.(*decodedView); isDecoded {
+	if d, isDecoded := decodedViews.Get(string(x.sum)); isDecoded {
 		return d, nil
 	}
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"go.yaml.in/yaml/v3"
 	"google.golang.org/protobuf/types/known/timestamppb"
-	"gopkg.in/yaml.v3"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 )
 
 // Datacenter is one group of pods, with the values that it inherits from its resource.

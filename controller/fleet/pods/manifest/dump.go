@@ -1,6 +1,6 @@
 package manifest
 
-import "gopkg.in/yaml.v3"
+import "go.yaml.in/yaml/v3"
 
 // This file turns the output of `kubectl get` into a manifest.
 

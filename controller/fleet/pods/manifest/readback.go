@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	kubeyaml "go.yaml.in/yaml/v2"
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 )
 
 // This file checks what the package reads and writes with the parser of kubectl. That one follows YAML 1.1, in which `yes` is true.

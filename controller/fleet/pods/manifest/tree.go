@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 )
 
 // This file edits trees of yaml.Node. Unlike maps, they keep the user's comments, order and spelling of values.

@@ -3,7 +3,7 @@ package catalog
 import (
 	"strings"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/cassandra-security-manager/csm/internal/safety"
 )

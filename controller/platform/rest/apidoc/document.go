@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 )
 
 // object is a JSON object of the document.
