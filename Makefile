@@ -31,7 +31,7 @@ TOOL    := go tool -modfile=$(CURDIR)/test/tools/go.mod
 PACKAGES = $(shell CGO_ENABLED=0 go list ./... | grep -v /protocol/)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs pkcs11 cross packages packages-pkcs11 run test test-e2e test-packages test-full slowest model mutants race race-full fuzz lint vuln proto proto-fresh java openapi generate web web-check screenshots diagrams bench bench-full drill-rotation drill-hsm drill-region faults contract conformance clean
+.PHONY: help setup build programs pkcs11 cross packages packages-pkcs11 run test test-e2e test-packages test-full model mutants race race-full fuzz lint vuln proto proto-fresh java openapi generate web web-check screenshots diagrams bench bench-full drill-rotation drill-hsm drill-region faults contract conformance clean
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -114,10 +114,7 @@ run: ## secure a real Cassandra ring under load, and renew a certificate after t
 # Lint vets, so tests do not. A fixed seed keeps random walks from failing an unrelated change; test-full draws new ones.
 TEST  = $(GO) test -vet=off
 FIXED = RAPID_SEED=$${RAPID_SEED:-1}
-# The tiers are described in CONTRIBUTING.md. Each of them appends its times to this file.
-TIMES = build/test-times.log
-# test-slow runs all of IN_PROCESS but CORE. TIMED wait on real timers, and go last.
-TIMED = ./agent/agenttest ./controller/platform/consensus ./controller/keys/hsm ./controller/keys/vault
+# The tiers are described in CONTRIBUTING.md. test-slow runs all of IN_PROCESS but CORE.
 IN_PROCESS = ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./packaging/... ./test/checks/... \
 	./test/cmd/... ./test/harness/... ./test/faults ./test/model/placement ./test/model/mutants ./test/model/securing ./test/interop/conformance
 # make test takes the core: what a certificate passes from its CA to Cassandra's ports, securing, and the replicated state.
@@ -128,30 +125,33 @@ CORE = $(addprefix ./agent/,cassandra/... connection guard join links node/... p
 	./internal/cql ./internal/jmx ./internal/probe ./test/model/securing ./test/checks/documents
 TESTED = $(GO) list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}'
 QUICK  = $$($(TESTED) $(CORE))
-OTHER  = $$($(TESTED) $(IN_PROCESS) | grep -vxF "$$($(TESTED) $(CORE) $(TIMED) ./test/checks/alerts)")
+SLOW   = $$($(TESTED) $(IN_PROCESS) | grep -vxF "$$($(TESTED) $(CORE) ./test/checks/alerts)")
 # The README's trial, which make test runs
 TRIAL = TestThreeCommandsSecureAStockCassandra
 E2E   = ./test/checks/alerts ./test/model ./test/e2e/...
 
 test: ## the quick tests of the core, the checks of the docs, and the README's trial on a real Cassandra
 	@test/setup.sh run
-	@$(FIXED) test/quick.sh $(TIMES) $(TRIAL) $(QUICK)
+	@$(FIXED) test/quick.sh $(TRIAL) $(QUICK)
 
-.PHONY: test-slow
-test-slow: ## the other tests in process: side features, every command, rotations, real timers, the contract of the releases
+# JOBS runs tests and targets side by side: see test/cmd/jobs/README.md.
+JOBS = build/tools/jobs -only '$(value ONLY)' $(if $(LIST),-list)
+
+.PHONY: job-runner test-slow test-changed
+job-runner:
+	@$(GO) build -o build/tools/ ./test/cmd/jobs
+
+test-slow: job-runner ## the other tests in process: side features, every command, rotations, real timers, the contract of the releases
 	@test/setup.sh test
-	@$(GO) run ./test/harness/ring/prepare
-	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 30m -p 2 $(OTHER) | tee -a $(TIMES)
-	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(TIMED) | tee -a $(TIMES)
+	@$(FIXED) $(JOBS) -dir build/test-slow -short "$(SLOW)"
 
-# -p 1 leaves each package the whole machine.
-test-e2e: ## test-slow, the models, and the main promises on real programs and components (root)
+test-changed: job-runner ## those tests of test and test-slow that the uncommitted changes can affect (SINCE=main: all changes of a branch)
+	@test/setup.sh test
+	@$(FIXED) $(JOBS) -dir build/test-slow -short "$$($(TESTED) $(IN_PROCESS) | grep -v /test/checks/alerts)" -since '$(or $(SINCE),HEAD)'
+
+test-e2e: job-runner ## test-slow, the models, and the main promises on real programs and components (root; BESIDE names targets to run meanwhile)
 	@test/setup.sh e2e
-	@$(MAKE) test-slow
-	$(TEST) -count=1 -timeout 15m -p 1 -skip '^$(TRIAL)$$' $(E2E) | tee -a $(TIMES)
-
-slowest: ## the ten packages that took longest in the last make test and make test-e2e
-	@awk '$$3 ~ /^[0-9.]+s$$/ { printf "%6.0f s  %s\n", $$3, $$2 }' $(TIMES) | sort -rn | sed -n '1,10s#github.com/[^/]*/csm/##p'
+	@$(FIXED) $(JOBS) -dir build/test-e2e -short "$(SLOW)" -long '$(E2E)' -skip $(TRIAL) -make '$(BESIDE)' -since '$(SINCE)'
 
 test-packages: setup ## install, upgrade, downgrade, remove and purge under a real systemd (root, systemd-nspawn, debootstrap), with a real Cassandra
 	CSM_TEST_FULL=1 $(TEST) -timeout 75m -count=1 -run 'UnderSystemd|TheCollection' ./test/e2e/packages
@@ -215,9 +215,8 @@ test-pipelines: ## the GitHub Action, the GitLab component and the Jenkins step 
 mutants: ## take each gate of the code out in turn: the tests of its package must notice
 	CSM_TEST_MUTANTS=all $(GO) test -timeout 4h -count=1 -v ./test/model/mutants
 
-test-full: $(if $(LIST),,setup) ## every test and drill, continuing the last run (hours; root). MINUTES=60, ONLY=rings,drill or SHARD=2/6 choose a part; LIST=1 only lists
-	@$(GO) build -o build/test-full/full ./test/cmd/full
-	@exec build/test-full/full -minutes '$(or $(MINUTES),0)' -only '$(value ONLY)' -shard '$(SHARD)' $(if $(LIST),-list)
+test-full: job-runner $(if $(LIST),,setup) ## every test and drill, continuing the last run (hours; root). MINUTES=60, ONLY=rings,drill, SINCE=main or SHARD=2/6 choose a part; LIST=1 only lists
+	@exec $(JOBS) -minutes '$(or $(MINUTES),0)' -shard '$(SHARD)' -since '$(SINCE)'
 
 # The jobs of test-full that no other target covers
 .PHONY: fuzz-full test-deploy
@@ -247,28 +246,25 @@ race-full: ## the race detector over every package but the real ring (half an ho
 fuzz: ## a short fuzz of every parser of outside input (FUZZTIME=10s); `test/fuzz.sh 1m all` guides each by coverage
 	@test/fuzz.sh $${FUZZTIME:-10s}
 
-lint: ## gofmt, vet, staticcheck, golangci-lint, buf lint, freshness of generated code
-	@bad=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$bad" ]; then echo "not gofmt-ed:"; echo "$$bad"; exit 1; fi
-	@$(MAKE) analyse lint-deploy proto-fresh
+lint: analyse lint-deploy lint-generated ## gofmt, vet, staticcheck, golangci-lint, buf lint, freshness of generated code
+
+.PHONY: analyse lint-generated proto-tools
+# This target writes the generated sources again, so nothing may compile beside it.
+lint-generated: proto-fresh
 	cd protocol && ../build/tools/buf lint
 	cd deploy/grafana && $(GO) run . && git diff --exit-code --stat -- .
 	$(GO) run ./deploy/sdk/generate && git diff --exit-code --stat -- deploy/sdk/go/api controller/platform/api
 
-.PHONY: analyse proto-tools fill-caches
 # These targets only compile and analyse.
-analyse lint-deploy proto-tools fill-caches: export GOGC := 300
+analyse lint-deploy proto-tools: export GOGC := 300
 
 analyse:
+	@bad=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$bad" ]; then echo "not gofmt-ed:"; echo "$$bad"; exit 1; fi
 	go vet ./...
 	test/lint.sh
 	CGO_ENABLED=1 go vet ./controller/keys/hsm/... ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
 	@$(TOOL) staticcheck $(PACKAGES)
 	CGO_ENABLED=1 $(TOOL) staticcheck ./controller/keys/hsm/module ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
-
-# The slow part of cross, lint, race and fuzz. It changes no source file, so CI runs it beside the tests.
-fill-caches: cross analyse lint-deploy proto-tools
-	CGO_ENABLED=1 $(LESS_GC) $(GO) list -race -test -export $(RACE)
-	test/fuzz.sh compile
 
 vuln: ## known vulnerabilities of the dependencies (VULNDB=https://vuln.go.dev for today's reports)
 	@go run ./test/checks/vuln -db "$(VULNDB)"

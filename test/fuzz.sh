@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
 # Runs every fuzz target of the tree for a short time each, two at a time: fuzz.sh [TIME] [all]
-# `fuzz.sh compile` only fills the build cache.
 #
 # What coverage guides is compiled a second time, with all that it imports. Packages that import SQLite take minutes by
 # that, so their targets are guided only with `all`; without it they mutate their seeds blindly, in the programs that
@@ -43,7 +42,6 @@ for folder in $(sed 's#/[^/]*$##' <<<"$targets" | sort -u); do
     flags=()
   fi
   go test -vet=off -c "${flags[@]}" -o "$program" "./$folder"
-  [ "$time" != compile ] || continue
   for name in $(grep "^$folder/[^/]*:" <<<"$targets" | sed 's/.*://'); do
     settle 1
     fuzz "$folder" "$program" "$name" &
@@ -51,7 +49,6 @@ for folder in $(sed 's#/[^/]*$##' <<<"$targets" | sort -u); do
     found=$((found + 1))
   done
 done
-[ "$time" != compile ] || exit 0
 settle 0
 [ "$found" -gt 0 ] || { echo "no fuzz target found"; exit 1; }
 echo "$found fuzz targets held"

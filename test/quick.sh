@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Runs the tests of `make test`, and ends with one line of totals: quick.sh LOG TRIAL PACKAGE...
+# Runs the tests of `make test`, and ends with one line of totals: quick.sh TRIAL PACKAGE...
 # TRIAL is the test in e2e/firstday that needs a real Cassandra. It mostly waits, so it runs beside the packages.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-log=$1 trial=$2
-shift 2
+log=build/test.log trial=$1
+shift
 
 echo "testing $# packages, and the README's trial on a real Cassandra"
 go run ./test/harness/ring/prepare

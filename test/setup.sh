@@ -49,6 +49,7 @@ full)
   need pkg-config pkg-config
   compgen -G '/usr/lib/llvm-*/lib/libclang.so' >/dev/null || missing+=(libclang-dev)
   [ -e /usr/include/sqlite3.h ] || missing+=(libsqlite3-dev)
+  need qemu-aarch64 qemu-user
   need rpm rpm
   need unzip unzip
   need haproxy haproxy
@@ -83,6 +84,7 @@ e2e)
   python3 -c 'import ensurepip, venv' >/dev/null 2>&1 || missing+=(python3-venv)
   ;&
 test)
+  need slirp4netns slirp4netns
   need strace strace
   need systemd-analyze systemd
   need git git

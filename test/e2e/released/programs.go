@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 )
 
@@ -52,6 +53,11 @@ func (r Release) Programs(ctx context.Context, root string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	unlock, err := process.Lock(bin + ".lock")
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
 	if _, err := os.Stat(bin); err == nil {
 		return bin, nil
 	}

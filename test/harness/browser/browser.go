@@ -16,6 +16,7 @@ import (
 	"syscall"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
 
 // Script is one run of Node.
@@ -53,6 +54,12 @@ func (s Script) Run(ctx context.Context) ([]byte, error) {
 }
 
 func (s Script) install(ctx context.Context) error {
+	unlock, err := process.Lock(filepath.Join(os.TempDir(), "csm-test-browser.lock"))
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
 	wanted, err := os.Stat(filepath.Join(s.Dir, "package-lock.json"))
 	if err != nil {
 		return err

@@ -14,11 +14,11 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/gobuild"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
 
 // Packages are the programs, relative to the root of the repository.
@@ -29,13 +29,16 @@ var Packages = []string{
 	"./test/.../cmd/fleetsim", // the releases have it in another folder
 }
 
+// Variable names a folder of built programs.
+const Variable = "CSM_TEST_PROGRAMS"
+
 // buildLimit is enough for a build with an empty cache.
 const buildLimit = 15 * time.Minute
 
 // Dir returns the folder that holds the programs. Tests must not write to it.
 func Dir(t testing.TB) string {
 	t.Helper()
-	dir, err := shared()
+	dir, err := Shared()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,8 +54,9 @@ func CopyTo(t testing.TB, dir string) string {
 	return dir
 }
 
-var shared = sync.OnceValues(func() (string, error) {
-	if dir := os.Getenv("CSM_TEST_PROGRAMS"); dir != "" {
+// Shared is Dir for programs that are no tests.
+var Shared = sync.OnceValues(func() (string, error) {
+	if dir := os.Getenv(Variable); dir != "" {
 		return dir, nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), buildLimit)
@@ -66,14 +70,11 @@ var shared = sync.OnceValues(func() (string, error) {
 	if err := errors.Join(DependOnSources(root), os.MkdirAll(dir, 0o755)); err != nil {
 		return "", err
 	}
-	lock, err := os.Create(dir + ".lock")
+	unlock, err := process.Lock(dir + ".lock")
 	if err != nil {
 		return "", err
 	}
-	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return "", fmt.Errorf("waiting for another build: %w", err)
-	}
+	defer unlock()
 	return dir, Build(ctx, root, dir)
 })
 

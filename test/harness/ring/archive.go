@@ -43,7 +43,7 @@ func Prepare(ctx context.Context, cache string, install bool, say func(string)) 
 // warm makes the class archives by which later JVMs start faster (nodetool in 0.7 s instead of 1.3): a node of its own
 // with throw-away stores is started, asked by nodetool and stopped. It takes about 17 s, once per cache folder.
 func (d *Distribution) warm(ctx context.Context, say func(string)) error {
-	unlock, err := lock(filepath.Join(d.Dir, "lock"))
+	unlock, err := process.Lock(filepath.Join(d.Dir, "lock"))
 	if err != nil {
 		return err
 	}

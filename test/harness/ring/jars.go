@@ -14,8 +14,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"text/template"
+
+	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
 
 const manifest = "complete.json"
@@ -47,7 +48,7 @@ func (rel Release) fetch(ctx context.Context, tools Tools, dir string, say func(
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
-	unlock, err := lock(filepath.Join(dir, "lock"))
+	unlock, err := process.Lock(filepath.Join(dir, "lock"))
 	if err != nil {
 		return nil, err
 	}
@@ -191,18 +192,6 @@ func render(name, path string, data any) error {
 		return err
 	}
 	return os.WriteFile(path, b.Bytes(), 0o600)
-}
-
-func lock(path string) (unlock func(), err error) {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err != nil {
-		f.Close()
-		return nil, err
-	}
-	return func() { f.Close() }, nil
 }
 
 func tail(s string, lines int) string {

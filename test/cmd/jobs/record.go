@@ -28,10 +28,12 @@ const (
 
 // An entry is the last run of a job.
 type entry struct {
-	Commit  string    `json:"commit"`
-	Result  string    `json:"result"`
-	Seconds int       `json:"seconds"`
-	Time    time.Time `json:"time"`
+	Commit  string `json:"commit"`
+	Result  string `json:"result"`
+	Seconds int    `json:"seconds"`
+	// Processor is the processor time of all processes of the job, in seconds.
+	Processor int       `json:"processor"`
+	Time      time.Time `json:"time"`
 }
 
 // A record has an entry for each job that has ever ended, by name.
@@ -101,23 +103,6 @@ func (c choice) choose(all []job) (chosen []job, _ error) {
 		return nil, errors.New("no job matches; `make test-full LIST=1` prints their names")
 	}
 	return chosen, nil
-}
-
-// order puts the jobs that failed first, then those that never ran, then the oldest.
-func (r record) order(jobs []job) {
-	rank := func(j job) int {
-		switch r[j.name].Result {
-		case passed:
-			return 2
-		case "":
-			return 1
-		}
-		return 0
-	}
-
-	slices.SortStableFunc(jobs, func(a, b job) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), r[a.name].Time.Compare(r[b.name].Time))
-	})
 }
 
 // hasPassed reports whether a job has passed on exactly these sources. That is unknown for a tree with changes.

@@ -3,6 +3,8 @@
 package main
 
 import (
+	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +13,9 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/port"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func names(jobs []job) (out []string) {
@@ -26,7 +31,7 @@ func shell(name, script string) job {
 
 func TestAFailureStopsNoOtherJobAndTheNextRunContinues(t *testing.T) {
 	var out strings.Builder
-	r := runner{dir: t.TempDir(), commit: "abc", out: &out}
+	r := runner{dir: t.TempDir(), commit: "abc", cores: 2, isFullTier: true, continues: true, out: &out}
 	calls := filepath.Join(r.dir, "calls")
 
 	hangs := shell("b", "sleep 600")
@@ -34,7 +39,7 @@ func TestAFailureStopsNoOtherJobAndTheNextRunContinues(t *testing.T) {
 	jobs := []job{shell("a", "echo broken; false"), hangs, shell("c", "echo $CSM_TEST_FULL >>"+calls), shell("x", "echo '--- SKIP: TestD/e (0s)'")}
 
 	for range 2 {
-		if err := r.run(t.Context(), jobs, choice{}); err == nil {
+		if err := r.run(t.Context(), jobs); err == nil {
 			t.Fatal("run: got no error, want one for the failed jobs")
 		}
 	}
@@ -60,14 +65,14 @@ func TestAFailureStopsNoOtherJobAndTheNextRunContinues(t *testing.T) {
 
 func TestARunContinuesFromTheRecordOfAnotherMachine(t *testing.T) {
 	var out strings.Builder
-	first := runner{dir: t.TempDir(), commit: "abc", out: &out}
-	if err := first.run(t.Context(), []job{shell("done", "true"), shell("broken", "false")}, choice{}); err == nil {
+	first := runner{dir: t.TempDir(), commit: "abc", cores: 2, isFullTier: true, continues: true, out: &out}
+	if err := first.run(t.Context(), []job{shell("done", "true"), shell("broken", "false")}); err == nil {
 		t.Fatal("first run: got no error, want one for the failed job")
 	}
 
-	second := runner{dir: t.TempDir(), saved: first.recordPath(), commit: "abc", out: &out}
+	second := runner{dir: t.TempDir(), saved: first.recordPath(), commit: "abc", cores: 2, isFullTier: true, continues: true, out: &out}
 	jobs := []job{shell("done", "false"), shell("broken", "true"), shell("new", "true")}
-	if err := second.run(t.Context(), jobs, choice{}); err != nil {
+	if err := second.run(t.Context(), jobs); err != nil {
 		t.Fatalf("second run: got %v, want it to leave out the job that has passed", err)
 	}
 
@@ -107,9 +112,9 @@ func TestRunsSideBySideLoseNoResult(t *testing.T) {
 
 func TestJobsBeyondTheBudgetAreNamed(t *testing.T) {
 	var out strings.Builder
-	r := runner{dir: t.TempDir(), commit: "abc", out: &out, budget: time.Nanosecond}
+	r := runner{dir: t.TempDir(), commit: "abc", cores: 2, isFullTier: true, continues: true, out: &out, budget: time.Nanosecond}
 
-	if err := r.run(t.Context(), []job{shell("late", "false")}, choice{}); err != nil {
+	if err := r.run(t.Context(), []job{shell("late", "false")}); err != nil {
 		t.Fatal(err)
 	}
 	if got := out.String(); !strings.Contains(got, " late\n") || !strings.Contains(got, "1 have not run") {
@@ -117,14 +122,52 @@ func TestJobsBeyondTheBudgetAreNamed(t *testing.T) {
 	}
 }
 
-func TestFailedJobsGoFirstThenNewOnesThenTheOldest(t *testing.T) {
-	now := time.Now()
-	results := record{"recent": {Result: passed, Time: now}, "old": {Result: passed, Time: now.Add(-time.Hour)}, "hung": {Result: timedOut, Time: now}}
-	jobs := []job{{name: "recent"}, {name: "old"}, {name: "new"}, {name: "hung"}}
+func TestJobsThatWaitForEachOtherRunSideBySide(t *testing.T) {
+	r := runner{dir: t.TempDir(), cores: 2, out: t.Output()}
+	meet := func(name, other string) job {
+		return shell(name, fmt.Sprintf("cd %s; touch %s; until [ -e %s ]; do sleep 0.1; done", r.dir, name, other))
+	}
 
-	results.order(jobs)
-	if got, want := names(jobs), []string{"hung", "new", "old", "recent"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	if err := r.run(t.Context(), []job{meet("a", "b"), meet("b", "a")}); err != nil {
+		t.Fatalf("run: got %v, want both jobs to pass", err)
+	}
+}
+
+func TestProcessorTimeIncludesTheProcessesThatAJobLeaves(t *testing.T) {
+	r := runner{dir: t.TempDir(), cores: 2, out: t.Output()}
+
+	// The child computes until it has used two seconds, and nothing waits for it.
+	const script = `while :; do :; done & until [ "$(cut -d' ' -f14 /proc/$!/stat)" -ge 200 ]; do sleep 0.1; done`
+	if err := r.run(t.Context(), []job{shell("computes", script)}); err != nil {
+		t.Fatal(err)
+	}
+
+	results, err := readRecord(r.recordPath())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := results["computes"].Processor; got < 1 {
+		t.Errorf("processor seconds: got %d, want the child's to count", got)
+	}
+}
+
+func TestAnIsolatedJobSeesNoPortOrProcessOfTheMachine(t *testing.T) {
+	tier.Full(t) // it needs root
+
+	listener, err := port.Listen()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+
+	r := runner{dir: t.TempDir(), cores: 2, isolates: true, out: t.Output()}
+	jobs := []job{
+		shell("no port", fmt.Sprintf("! bash -c ': </dev/tcp/127.0.0.1/%d'", listener.Addr().(*net.TCPAddr).Port)),
+		shell("no process", "! grep -l '[.]test' /proc/[0-9]*/comm"),
+		shell("a way out", "ip route | grep default"),
+	}
+	if err := r.run(t.Context(), jobs); err != nil {
+		t.Errorf("run: got %v, want all jobs to pass", err)
 	}
 }
 
@@ -168,7 +211,7 @@ func TestEachScenarioIsAJobAndQuickTestsShareOne(t *testing.T) {
 	if got, want := names(jobs), []string{"agent/a", "agent/a/TestLong", "test/e2e/b/TestOne", "test/e2e/b/TestTwo"}; !slices.Equal(got, want) {
 		t.Fatalf("got %q, want %q", got, want)
 	}
-	if got, want := jobs[0].command[2], "-test.skip=^(TestLong)$"; got != want {
+	if got, want := jobs[0].command[1], "-test.skip=^(TestLong)$"; got != want {
 		t.Errorf("flag of the quick tests: got %q, want %q", got, want)
 	}
 }

@@ -1,0 +1,126 @@
+//go:build linux
+
+package main
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// quietJobs wait on real timers, or compare latencies. They run only beside each other, on half of the cores.
+var quietJobs = []string{
+	"agent/agenttest", "controller/platform/consensus", "controller/keys/hsm", "controller/keys/vault",
+	"test/faults", "drill-rotation", "drill-region", "drill-hsm",
+}
+
+// idleJobs only compute, and have no timer that could fail them. They get the processor time that other jobs leave.
+var idleJobs = []string{"cross", "analyse", "lint-deploy", "proto-tools", "test-kms"}
+
+// turnTakers are groups of jobs that write the same files in build/, or use the machine's cgroups. One of each group runs at a time.
+var turnTakers = [][]string{
+	{"test/e2e/packages", "test/interop/images", "test/interop/kubernetes"},
+	{"test-kms", "test/interop/kms"},
+	idleJobs,
+}
+
+const (
+	// jobsPerCore bounds the memory of the jobs that wait.
+	jobsPerCore = 3
+	// expectationWeight is the running time after which a job's own load counts as much as its expected load.
+	expectationWeight = 20 * time.Second
+	// unknownSeconds is the assumed length of a scenario or target that has never run.
+	unknownSeconds = 300
+)
+
+// isAmong reports whether names has the job's folder or target.
+func (j job) isAmong(names []string) bool { return slices.Contains(names, cmp.Or(j.folder, j.name)) }
+
+// isQuiet leaves out the scenarios in the folder of a quiet job, which wait for a Cassandra or a compiler.
+func (j job) isQuiet() bool { return slices.Contains(quietJobs, j.name) }
+
+// expectedLoad is the number of cores that a job kept busy in its last run. One that has no measurement counts as one core.
+func (e entry) expectedLoad() float64 {
+	if e.Processor == 0 || e.Result != passed {
+		return 1
+	}
+	return float64(e.Processor) / float64(max(e.Seconds, 1))
+}
+
+// A runningJob is a job with what it has used so far.
+type runningJob struct {
+	job
+	expectedLoad       float64
+	elapsed, processor time.Duration
+}
+
+// load moves from the expected load to the job's own average.
+func (r runningJob) load() float64 {
+	assumed := r.expectedLoad * expectationWeight.Seconds()
+	return (r.processor.Seconds() + assumed) / (r.elapsed + expectationWeight).Seconds()
+}
+
+// mayStart reports whether the machine has room for a job with the expected load.
+func mayStart(next job, load float64, running []runningJob, cores float64) bool {
+	var others int
+	var busy float64
+	for _, r := range running {
+		switch {
+		case takeTurns(next, r.job):
+			return false
+		case r.isAmong(idleJobs) || next.isAmong(idleJobs):
+			continue
+		case r.isQuiet() != next.isQuiet():
+			return false
+		}
+
+		others++
+		busy += r.load()
+	}
+
+	if others == 0 {
+		return true
+	}
+	if others >= int(cores)*jobsPerCore {
+		return false
+	}
+	if next.isQuiet() {
+		cores /= 2
+	}
+
+	// Half of the job must fit. To ask for all of it would leave most of a core idle.
+	return busy+load/2 <= cores
+}
+
+func takeTurns(a, b job) bool {
+	return slices.ContainsFunc(turnTakers, func(group []string) bool { return a.isAmong(group) && b.isAmong(group) })
+}
+
+// order puts the quiet jobs first, because they need an empty machine. Those that failed follow, and then the longest.
+func (r record) order(jobs []job) {
+	rank := func(j job) int {
+		switch result := r[j.name].Result; {
+		case j.isQuiet():
+			return 0
+		case result != passed && result != "":
+			return 1
+		}
+		return 2
+	}
+
+	slices.SortStableFunc(jobs, func(a, b job) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(r.expectedSeconds(b), r.expectedSeconds(a)))
+	})
+}
+
+func (r record) expectedSeconds(j job) int {
+	if e, hasRun := r[j.name]; hasRun {
+		return e.Seconds
+	}
+
+	isInProcess := j.name == j.folder && !isScenarioFolder(j.folder)
+	if isInProcess {
+		return 0
+	}
+	return unknownSeconds
+}
