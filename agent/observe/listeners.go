@@ -27,6 +27,8 @@ const (
 	tryFor = 25 * time.Second
 	// maxTried bounds the ports that one call tries at once. The next call takes the others.
 	maxTried = 16
+	// maxMissed is the number of unclear attempts in a row after which a guarded port is still called guarded.
+	maxMissed = 2
 	// The bounds of ListenerFacts.
 	maxListeners, maxListenerBytes = 64, 1100
 )
@@ -39,6 +41,7 @@ var companions = []struct {
 }{
 	{listener.Sidecar, []string{"CassandraSidecarDaemon"}, 9043},
 	{listener.ManagementAPI, []string{"mgmtapi-server", "com.datastax.mgmtapi"}, 8080},
+	{listener.Medusa, []string{"medusa.service.grpc.server"}, 50051},
 }
 
 // Listener is a port of Cassandra's process or of a companion, with what it gives a client without a login.
@@ -70,6 +73,8 @@ type socket struct {
 
 	next  time.Time
 	retry time.Duration
+	// missed counts the unclear attempts since the last clear one.
+	missed int
 }
 
 type owner int
@@ -265,15 +270,24 @@ func (s *socket) try(ctx context.Context, inst *cassandra.Instance, address neti
 	}
 
 	if result.Access != listener.Unknown {
-		s.Result, s.retry, s.next = result, 0, now.Add(s.validity.pause(now))
+		s.Result, s.retry, s.missed, s.next = result, 0, 0, now.Add(s.validity.pause(now))
 		return
 	}
 
-	if s.Access != listener.Open { // silence does not close a port
+	s.missed++
+	if !s.outlastsSilence() {
 		s.Result = result
 	}
 	s.retry = min(max(4*s.retry, retryFirst/2), rarelyEvery)
 	s.next = now.Add(s.retry)
+}
+
+// outlastsSilence reports whether the last clear result still holds. Silence closes no port, but a good verdict needs a recent answer.
+func (s *socket) outlastsSilence() bool {
+	if s.Access == listener.Guarded {
+		return s.missed <= maxMissed
+	}
+	return s.Access == listener.Open || s.Access == listener.ReadOnly
 }
 
 func targetFor(inst *cassandra.Instance, address netip.AddrPort) listener.Target {

@@ -45,6 +45,9 @@ func (h *host) serve(body string) string {
 		if h.isMute.Load() {
 			panic(http.ErrAbortHandler)
 		}
+		if body == asksForLogin {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
 		_, _ = io.WriteString(w, body)
 	}))
 	h.t.Cleanup(s.Close)
@@ -75,7 +78,7 @@ func (h *host) expect(got []string, want ...string) {
 	}
 }
 
-const jolokiaAnswer = `{"request": {}, "status": 200}`
+const jolokiaAnswer, asksForLogin = `{"request": {}, "status": 200}`, "401"
 
 func TestThePortsOfCassandraAndItsCompanionsAreListedAndNoOthers(t *testing.T) {
 	t.Parallel()
@@ -127,6 +130,19 @@ func TestAPortIsTriedWhenItAppearsAndThenRarely(t *testing.T) {
 
 	h.cassandra.Listens = h.cassandra.Listens[:2]
 	h.expect(h.list(), "internode main", "cql main")
+}
+
+func TestOneMissingAnswerDoesNotUndoWhatIsKnown(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	h.cassandra.Listens = append(h.cassandra.Listens, h.serve("# HELP up\n"), h.serve(asksForLogin))
+
+	for range 1 + maxMissed {
+		h.expect(h.list(), "metrics read-only", " guarded", "internode main", "cql main")
+		h.isMute.Store(true)
+		h.now = h.now.Add(rarelyEvery)
+	}
+	h.expect(h.list(), " unknown", "metrics read-only", "internode main", "cql main")
 }
 
 func TestTheSocketsOfAHiddenProcessAreThoseOfItsUserUnlessThatIsRoot(t *testing.T) {

@@ -1,7 +1,7 @@
 // Package listener recognises what serves a TCP port of a Cassandra host, and tries whether it obeys a client without a login.
 //
-// Its attempts change nothing and carry no credential. They are handshakes, HTTP GET requests, and sessions of CQL and JMX
-// that it closes at once. Only an answer counts as a refusal: a silent port is Unknown.
+// Its attempts change nothing and carry no credential. They are handshakes, HTTP GET requests, one reading call of gRPC, and
+// sessions of CQL and JMX that it closes at once. Only an answer counts as a refusal: a silent port is Unknown.
 package listener
 
 import (
@@ -24,6 +24,8 @@ const (
 	Sidecar   Service = "sidecar"
 	// ManagementAPI is the Management API for Apache Cassandra, which cass-operator and K8ssandra run.
 	ManagementAPI Service = "management-api"
+	// Medusa is the gRPC service of the backup tool, which K8ssandra runs.
+	Medusa Service = "medusa"
 )
 
 // Access is what a port gives a client without a login.
@@ -72,9 +74,11 @@ var descriptions = map[Service]description{
 		"or set com.sun.management.jmxremote.authenticate=true"},
 	Jolokia:       {"Jolokia", "give its -javaagent option host=127.0.0.1, or a user and a password"},
 	Debugger:      {"a Java debugger", "remove the JVM option -agentlib:jdwp or -Xrunjdwp"},
-	Metrics:       {"a metrics exporter", "if its metrics are secret, bind it to loopback or give it a login"},
+	Metrics:       {"a metrics exporter", "if its metrics are secret, let only their readers reach it, such as Prometheus and Reaper"},
 	Sidecar:       {"Cassandra Sidecar", "turn on access_control in sidecar.yaml"},
 	ManagementAPI: {"the management API", "make it ask for client certificates (managementApiAuth; docs/guides/kubernetes.md#close-the-management-api)"},
+	Medusa: {"Medusa", "make it ask for client certificates (medusa.serviceProperties.encryption in a K8ssandraCluster, " +
+		"or tls_cert, tls_key and ca_cert under [grpc] in medusa.ini)"},
 }
 
 // Closing says which setting keeps the service from obeying without a login.
@@ -131,6 +135,8 @@ func (r Result) Remedy() string {
 		return "check that it asks for a login, or bind it to loopback"
 	case r.Service == Sidecar:
 		return r.Service.Closing() + ", and restart Sidecar"
+	case r.Service == Medusa:
+		return r.Service.Closing() + ", and restart Medusa"
 	}
 	return r.Service.Closing() + ", and restart Cassandra"
 }

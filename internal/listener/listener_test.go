@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
+
 	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/internal/listener"
 )
@@ -151,9 +153,43 @@ func TestSilenceIsNoRefusalAndADeclaredDebuggerIsLeftAlone(t *testing.T) {
 	expect(t, target, "", listener.Unknown)
 }
 
+func TestAnExporterThatAnOptionNamesMayBeSlow(t *testing.T) {
+	slow := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+	defer slow.Close()
+
+	target := targetAt(slow.Listener.Addr().String())
+	target.Expected, target.Timeout = listener.Metrics, 500*time.Millisecond
+	expect(t, target, listener.Metrics, listener.ReadOnly)
+
+	target = pages{"/": "401"}.start(t, nil)
+	target.Expected = listener.Metrics
+	expect(t, target, listener.Metrics, listener.Guarded)
+}
+
+func TestAnotherGRPCServerIsNotMedusa(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := grpc.NewServer()
+	defer server.Stop()
+	go func() { _ = server.Serve(l) }() // it ends with the test
+
+	target := targetAt(l.Addr().String())
+	target.Expected = listener.Medusa
+	expect(t, target, "", listener.Unknown)
+}
+
 func TestOptionsShowWhichPortTheyOpen(t *testing.T) {
 	const jolokia, jdwp = "-javaagent:/lib/jolokia-jvm.jar", "-agentlib:jdwp=transport=dt_socket,server=y,address="
+	const exporter, instaclustr = "-javaagent:/opt/jmx_prometheus_javaagent-1.0.1.jar=", "-javaagent:/opt/cassandra-exporter-agent.jar"
 	for option, want := range map[string]listener.Option{
+		exporter + "7070:/etc/a.yaml":                      {Service: listener.Metrics, Port: 7070},
+		exporter + "10.0.0.1:7070:a.yaml":                  {Service: listener.Metrics, Port: 7070},
+		exporter + "[fd00::1:2]:7070:a.yaml":               {Service: listener.Metrics, Port: 7070},
+		exporter + "/etc/a.yaml":                           {Service: listener.Metrics},
+		instaclustr:                                        {Service: listener.Metrics, Port: 9500},
+		instaclustr + "=--listen=:9103,--no-global-labels": {Service: listener.Metrics, Port: 9103},
 		jolokia:                                 {Service: listener.Jolokia, Port: 8778},
 		jolokia + "=host=*,port=1":              {Service: listener.Jolokia, Port: 1, IsOpen: true},
 		jolokia + "=host=0.0.0.0,port=$PORT":    {Service: listener.Jolokia, IsOpen: true},
@@ -167,7 +203,7 @@ func TestOptionsShowWhichPortTheyOpen(t *testing.T) {
 		}
 	}
 
-	for _, option := range []string{"-javaagent:/lib/jamm.jar", "-agentlib:jdwp=server=n,address=host:5005"} {
+	for _, option := range []string{"-javaagent:/lib/jamm.jar", "-javaagent:/prometheus/jamm.jar=1:a", "-agentlib:jdwp=server=n,address=host:5005"} {
 		if got, opens := listener.ParseOption(option); opens {
 			t.Errorf("%s: got %+v, want no port", option, got)
 		}

@@ -1,12 +1,15 @@
 package listener
 
 import (
+	"cmp"
 	"net/netip"
+	"path"
+	"regexp"
 	"strconv"
 	"strings"
 )
 
-// Option is a JVM option that opens a port: the agent of Jolokia, or a debugger.
+// Option is a JVM option that opens a port: the agent of Jolokia, a metrics exporter, or a debugger.
 type Option struct {
 	Service Service
 	// Port is 0 if the option does not give a number.
@@ -17,8 +20,15 @@ type Option struct {
 	Path string
 }
 
-// jolokiaPort is the default of Jolokia's JVM agent.
-const jolokiaPort = 8778
+// The default ports of Jolokia's JVM agent, and of Instaclustr's cassandra-exporter.
+const jolokiaPort, cassandraExporterPort = 8778, 9500
+
+var (
+	// jmxExporterPort begins the argument of Prometheus's jmx_exporter, which is [HOST:]PORT:FILE.
+	jmxExporterPort = regexp.MustCompile(`^(?:\[[^]]*\]:|[^:]*:)??(\d+):`)
+	// cassandraExporterListen is the argument --listen=[HOST][:PORT] of cassandra-exporter.
+	cassandraExporterListen = regexp.MustCompile(`(?:--listen|-l)[= ][^, ]*:(\d+)`)
+)
 
 // ParseOption reads one option of a JVM.
 func ParseOption(option string) (_ Option, opensPort bool) {
@@ -30,10 +40,28 @@ func ParseOption(option string) (_ Option, opensPort bool) {
 	}
 
 	jar, list, _ := strings.Cut(option, "=")
-	if strings.HasPrefix(jar, "-javaagent:") && strings.Contains(strings.ToLower(jar), "jolokia") {
+	jar, isAgent := strings.CutPrefix(strings.ToLower(jar), "-javaagent:")
+	name := strings.ReplaceAll(path.Base(jar), "_", "-")
+
+	switch {
+	case !isAgent:
+	case strings.Contains(name, "cassandra-exporter"):
+		return Option{Service: Metrics, Port: cmp.Or(findPort(cassandraExporterListen, list), cassandraExporterPort)}, true
+	case strings.Contains(name, "prometheus"), strings.Contains(name, "jmx-exporter"):
+		return Option{Service: Metrics, Port: findPort(jmxExporterPort, list)}, true
+	case strings.Contains(jar, "jolokia"):
 		return jolokiaOption(parseList(list)), true
 	}
 	return Option{}, false
+}
+
+// findPort returns the port in the pattern's group, or 0.
+func findPort(pattern *regexp.Regexp, text string) uint16 {
+	match := pattern.FindStringSubmatch(text)
+	if match == nil {
+		return 0
+	}
+	return parsePort(match[1])
 }
 
 // debuggerOption takes an address without a host for loopback, as Java does since release 9.

@@ -85,8 +85,23 @@ func Try(ctx context.Context, t Target) Result {
 		return t.tryCQL(ctx, port.Encryption == probe.TLS)
 	}
 
-	if r, found := t.tryHTTP(ctx, port.Encryption == probe.TLS); found {
+	return t.tryOthers(ctx, port.Encryption == probe.TLS)
+}
+
+// tryOthers tries a port that took a connection, and is neither CQL nor internode.
+func (t Target) tryOthers(ctx context.Context, encrypted bool) Result {
+	r, found := t.tryHTTP(ctx, encrypted)
+	if t.Expected == Metrics && r.Service == "" { // an exporter may collect for half a minute, but it asks for a login at once
+		return Result{Service: Metrics, Access: ReadOnly}
+	}
+	if found {
 		return r
+	}
+
+	if t.Expected == "" || t.Expected == Medusa {
+		if r, found := t.tryMedusa(ctx, encrypted); found {
+			return r
+		}
 	}
 	if t.Expected == "" {
 		if r, found := t.tryJMX(ctx); found {
