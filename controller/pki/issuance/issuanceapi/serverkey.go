@@ -54,10 +54,13 @@ type TakenKey struct {
 	RepeatUntil      time.Time `json:"repeatUntil" doc:"until then the same person may ask again, in case this answer is lost; :discardKey ends it"`
 }
 
+// prepareEvery is also the time for which a controller that starts is left alone.
+const prepareEvery = 15 * time.Second
+
 // keyLoops keep keys ready, and delete those whose time is over.
 func (d Deps) keyLoops() []feature.Loop {
 	return []feature.Loop{
-		{Name: "prepare private keys", AfterRestore: feature.Local, Every: time.Minute, Wake: []string{serverkeys.Offered},
+		{Name: "prepare private keys", AfterRestore: feature.Local, Every: prepareEvery, Wake: []string{serverkeys.Offered},
 			Run: func(ctx context.Context) error { return d.Handout.Prepare(ctx) }},
 		{Name: "delete private keys that were taken or whose time is over", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
 			Run: func(ctx context.Context) error { return d.Handout.Expire(ctx) }},

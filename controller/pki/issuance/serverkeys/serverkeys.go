@@ -210,15 +210,19 @@ func (h *Handout) Expire(ctx context.Context) error {
 // usedWithin is how long after a request for an RSA key the controllers keep such keys in stock.
 const usedWithin = 30 * 24 * time.Hour
 
-// Prepare fills the stock of RSA keys, which are slow to generate, if one was requested within usedWithin.
+// Prepare generates RSA keys in advance, because that is slow: a full stock if one was requested within usedWithin, and else a few.
 func (h *Handout) Prepare(ctx context.Context) error {
 	used, err := state.Read(ctx, h.read, func(ctx context.Context, q state.Querier) (used bool, err error) {
 		err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM offered_keys WHERE algorithm = ? AND create_time > ?)`,
 			string(algorithm.RSA4096), h.clock.Now().Add(-usedWithin).UnixMilli()).Scan(&used)
 		return used, err
 	})
-	if err != nil || !used {
-		return err
+	if err != nil {
+		return fmt.Errorf("look for recent RSA keys: %w", err)
 	}
-	return h.stock.fill(ctx)
+
+	if used {
+		return h.stock.fill(ctx, stockSize)
+	}
+	return h.stock.fill(ctx, reserveSize)
 }

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// stockSize is the number of RSA keys that a controller keeps ready.
-	stockSize = 32
+	// stockSize is the number of RSA keys that a controller keeps ready while users ask for them. It always keeps reserveSize.
+	stockSize, reserveSize = 32, 2
 	// maxQueue limits the callers that wait for a key.
 	maxQueue = 64
 	// After each key, fill pauses for restFactor times as long as the key took, so it uses a quarter of one core. On a busy
@@ -93,10 +93,10 @@ func (s *stock) add() error {
 	return nil
 }
 
-// fill generates keys until the stock is full, with pauses. A low-priority thread would not help, because the garbage
+// fill generates keys until want are ready, with pauses. A low-priority thread would not help, because the garbage
 // collector stops the whole process until that thread has run.
-func (s *stock) fill(ctx context.Context) error {
-	for len(s.ready) < cap(s.ready) {
+func (s *stock) fill(ctx context.Context, want int) error {
+	for len(s.ready) < want {
 		began := s.clock.Now()
 		if err := s.add(); err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -105,8 +106,21 @@ func TestTheStockIsFilledOnce(t *testing.T) {
 	s := newStock(clockwork.NewFakeClock())
 	s.make = func() (crypto.Signer, error) { return algorithm.Generate(algorithm.P384, rand.Reader) }
 	for range 2 {
-		if err := s.fill(t.Context()); err != nil || len(s.ready) != stockSize {
+		if err := s.fill(t.Context(), stockSize); err != nil || len(s.ready) != stockSize {
 			t.Fatalf("%d keys, %v", len(s.ready), err)
 		}
+	}
+}
+
+func TestAControllerThatNeverMadeAnRSAKeyKeepsAFew(t *testing.T) {
+	log := statetest.New(t, Module())
+	h := New(log.Store, log, nil, log.Clock)
+	h.stock.make = func() (crypto.Signer, error) { return algorithm.Generate(algorithm.P384, rand.Reader) }
+
+	if err := h.Prepare(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if got := len(h.stock.ready); got != reserveSize {
+		t.Errorf("keys ready: got %d, want %d", got, reserveSize)
 	}
 }
