@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/agent/supervisor"
+	"github.com/cassandra-security-manager/csm/internal/paths"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -42,7 +43,7 @@ type Located struct {
 func (s Search) Locate() (Located, error) {
 	running, hidden := runningCassandras(s.Proc)
 	withProcess := func(l Located) Located {
-		if i := slices.IndexFunc(running, func(r Located) bool { return sameFile(r.Config, l.Config) }); i >= 0 {
+		if i := slices.IndexFunc(running, func(r Located) bool { return paths.SameFile(r.Config, l.Config) }); i >= 0 {
 			l.PID, l.UID = running[i].PID, running[i].UID
 		}
 		return l
@@ -149,11 +150,11 @@ func configOf(args []string, work string) string {
 		}
 	}
 	name := names[len(names)-1]
-	paths := []string{from(work, name)}
+	candidates := []string{from(work, name)}
 	for _, dir := range filepath.SplitList(classPath(args)) {
-		paths = append(paths, from(work, filepath.Join(dir, name)))
+		candidates = append(candidates, from(work, filepath.Join(dir, name)))
 	}
-	for _, p := range paths {
+	for _, p := range candidates {
 		if _, err := os.Stat(p); err == nil && startedWith(args, work, p) {
 			return p
 		}
@@ -168,5 +169,5 @@ func inContainer(p procfs.Process, config string) bool {
 		return false
 	}
 	real, err := filepath.EvalSymlinks(config) // an absolute link below root would lead back to this host
-	return err == nil && !sameFile(filepath.Join(root, real), real)
+	return err == nil && !paths.SameFile(filepath.Join(root, real), real)
 }

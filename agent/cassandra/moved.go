@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
+	"github.com/cassandra-security-manager/csm/internal/paths"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -42,7 +43,7 @@ func (i *Instance) IsSameNode(other *Instance) bool {
 	}
 
 	for _, own := range i.dataDirs() {
-		if slices.ContainsFunc(other.dataDirs(), func(dir string) bool { return sameFile(own, dir) }) {
+		if slices.ContainsFunc(other.dataDirs(), func(dir string) bool { return paths.SameFile(own, dir) }) {
 			return true
 		}
 	}
@@ -72,7 +73,7 @@ func (o Options) otherCassandras(processes []procfs.Process, config string) (oth
 			continue
 		}
 		path := configOf(p.Args, p.Link("cwd"))
-		if path == "" || sameFile(path, config) || inContainer(p, path) {
+		if path == "" || paths.SameFile(path, config) || inContainer(p, path) {
 			continue
 		}
 

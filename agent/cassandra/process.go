@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
+	"github.com/cassandra-security-manager/csm/internal/paths"
 )
 
 // Process is a running Cassandra as the process table or its JVM describes it.
@@ -153,11 +154,11 @@ func startedWith(args []string, work, config string) bool {
 		if strings.HasPrefix(path, "//") {
 			path = "/" + strings.TrimLeft(path, "/")
 		}
-		return sameFile(from(work, path), config)
+		return paths.SameFile(from(work, path), config)
 	}
 	for _, e := range filepath.SplitList(classPath(args)) {
 		path := from(work, filepath.Join(e, name))
-		if sameFile(path, config) {
+		if paths.SameFile(path, config) {
 			return true
 		}
 		if _, err := os.Stat(path); err == nil && path != "" {
@@ -176,17 +177,4 @@ func from(work, path string) string {
 		return ""
 	}
 	return filepath.Join(work, path)
-}
-
-// sameFile reports whether two paths name the same file. Packages symlink their configuration folder.
-func sameFile(a, b string) bool {
-	if a == "" || a == b {
-		return a != ""
-	}
-	x, err := os.Stat(a)
-	if err != nil {
-		return false
-	}
-	y, err := os.Stat(b)
-	return err == nil && os.SameFile(x, y)
 }

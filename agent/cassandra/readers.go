@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
+	"github.com/cassandra-security-manager/csm/internal/paths"
 )
 
 // Properties of the JVM's default TLS context, which JMX uses.
@@ -151,7 +152,7 @@ func (r *reader) storeWith(path string) *Store {
 	for _, s := range r.inst.Stores {
 		for _, file := range []string{s.KeystorePath, s.TruststorePath} {
 			// Compare extensions first, to avoid touching data folders, which may be on a failed disk.
-			if filepath.Ext(path) == filepath.Ext(file) && sameFile(path, file) {
+			if filepath.Ext(path) == filepath.Ext(file) && paths.SameFile(path, file) {
 				return s
 			}
 		}

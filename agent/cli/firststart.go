@@ -2,13 +2,13 @@ package cli
 
 import (
 	"context"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/setup"
+	"github.com/cassandra-security-manager/csm/internal/paths"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -49,7 +49,7 @@ func awaitPrepared(ctx context.Context, g *cli.Global, h *setup.Host, since time
 		p, missing := s.Protections, whyUnprepared(s)
 
 		switch {
-		case !p.Informed || s.Updated.Before(since) || !isSameFile(s.Config, h.Located.Config):
+		case !p.Informed || s.Updated.Before(since) || !paths.SameFile(s.Config, h.Located.Config):
 			if time.Since(began) > informedWithin {
 				g.Say("no controller has answered the agent yet; check `csm-agent status` before you start Cassandra")
 				return nil
@@ -73,12 +73,6 @@ func awaitPrepared(ctx context.Context, g *cli.Global, h *setup.Host, since time
 		}
 	}
 	return ctx.Err()
-}
-
-func isSameFile(a, b string) bool {
-	first, errA := os.Stat(a)
-	second, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(first, second)
 }
 
 // whyUnprepared says what the node lacks for its first start, or "".

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/config"
+	"github.com/cassandra-security-manager/csm/internal/paths"
 )
 
 const defaultJMXPort = 7199
@@ -37,7 +38,7 @@ func (h *Host) setInstance() {
 		d.set(d.top(), "cassandra", []map[string]string{{"config": h.Located.Config}})
 	}
 	entry := child(d.top(), "cassandra").Content[0]
-	if !sameFile(known.Config, h.Located.Config) {
+	if !paths.SameFile(known.Config, h.Located.Config) {
 		d.set(entry, "config", h.Located.Config)
 	}
 	if h.request.WorkDir != "" {

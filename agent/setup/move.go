@@ -10,12 +10,13 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/config"
+	"github.com/cassandra-security-manager/csm/internal/paths"
 )
 
 // namesOtherFile reports whether the command names another cassandra.yaml than agent.yaml does.
 func (h *Host) namesOtherFile() bool {
 	known := h.knownInstance().Config
-	return known != "" && !sameFile(known, h.Located.Config)
+	return known != "" && !paths.SameFile(known, h.Located.Config)
 }
 
 // isMove reports whether the other file belongs to the same node, as after an upgrade into a new folder.
@@ -28,7 +29,7 @@ func (h *Host) isMove() bool {
 	}
 
 	if previous.MovedTo != "" {
-		return sameFile(previous.MovedTo, h.Located.Config)
+		return paths.SameFile(previous.MovedTo, h.Located.Config)
 	}
 	return previous.Process.PID == 0 && previous.IsSameNode(h.Cassandra)
 }

@@ -252,9 +252,3 @@ func (h *Host) Rejoin(join func() error) error {
 	_ = os.Remove(previous)
 	return err
 }
-
-func sameFile(a, b string) bool {
-	x, errA := os.Stat(a)
-	y, errB := os.Stat(b)
-	return a == b || errA == nil && errB == nil && os.SameFile(x, y)
-}
