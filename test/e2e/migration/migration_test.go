@@ -3,6 +3,7 @@
 package migration_test
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -36,7 +37,7 @@ func start(t *testing.T, o plainring.Options) system {
 }
 
 func launch(t *testing.T, o plainring.Options) system {
-	o.Dir, o.Bin, o.Cache, o.Controllers = t.TempDir(), programs.Dir(t), "../../../build/cassandra", 1
+	o.Dir, o.Bin, o.Cache, o.Controllers = t.TempDir(), cmp.Or(o.Bin, programs.Dir(t)), "../../../build/cassandra", 1
 	began := time.Now()
 	o.Say = func(text string) { t.Logf("%4.0f s %s", time.Since(began).Seconds(), text) }
 	ctx, cancel := context.WithTimeout(t.Context(), 45*time.Minute)

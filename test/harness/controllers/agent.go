@@ -106,6 +106,9 @@ func (a *Agent) Restart(ctx context.Context) error {
 	return a.Start()
 }
 
+// Use takes csm-agent from another folder at the next start.
+func (a *Agent) Use(bin string) { a.program = filepath.Join(bin, "csm-agent") }
+
 // Written lists the files in the store folder.
 func (a *Agent) Written() []string {
 	entries, _ := os.ReadDir(a.Node.Stores)
