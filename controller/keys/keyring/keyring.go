@@ -7,6 +7,7 @@
 package keyring
 
 import (
+	"bytes"
 	"context"
 	"crypto"
 	"crypto/rand"
@@ -74,6 +75,8 @@ type Keyring struct {
 type dek struct {
 	aead tink.AEAD
 	raw  Secret
+	// wrapped and canary are the stored bytes from which the DEK was opened.
+	wrapped, canary []byte
 }
 
 // New returns a sealed keyring. recipient is the controller's name, or RecoveryRecipient if kek is the recovery share.
@@ -176,15 +179,9 @@ func (k *Keyring) Unseal(ctx context.Context) error {
 		if foreign[r.scope] || k.only != "" && r.scope != k.only {
 			continue
 		}
-		raw, err := k.kek.unwrapDEK(r.id, k.recipient, r.wrapped)
-		if err != nil {
+		if opened[r.id], err = k.openDEK(r.id, r.wrapped, r.canary); err != nil {
 			return err
 		}
-		a, err := openCanary(r.id, raw, r.canary)
-		if err != nil {
-			return err
-		}
-		opened[r.id] = dek{aead: a, raw: raw}
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -197,6 +194,29 @@ func (k *Keyring) Unseal(ctx context.Context) error {
 	maps.DeleteFunc(k.signers, func(name string, _ Signer) bool { return foreign[scopeOf(name)] })
 	k.deks = opened
 	return nil
+}
+
+// openDEK unwraps a DEK and checks its canary, unless it has done so for the same bytes. Each tenant has a DEK, and each new
+// one makes the keyring unseal again.
+func (k *Keyring) openDEK(id string, wrapped, canary []byte) (dek, error) {
+	k.mu.RLock()
+	known, isOpen := k.deks[id]
+	k.mu.RUnlock()
+
+	isUnchanged := bytes.Equal(known.wrapped, wrapped) && bytes.Equal(known.canary, canary)
+	if isOpen && isUnchanged {
+		return known, nil
+	}
+
+	raw, err := k.kek.unwrapDEK(id, k.recipient, wrapped)
+	if err != nil {
+		return dek{}, err
+	}
+	aead, err := openCanary(id, raw, canary)
+	if err != nil {
+		return dek{}, err
+	}
+	return dek{aead: aead, raw: raw, wrapped: wrapped, canary: canary}, nil
 }
 
 // Seal encrypts plaintext under the system's active DEK. aad describes the content, and Open needs the same value. The

@@ -1,9 +1,11 @@
 package keyring_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
@@ -60,5 +62,25 @@ func TestATenantsDataKeyIsReplacedWhileItsKeysSign(t *testing.T) {
 	if count["tenants/blue active"] != 1 || count["tenants/blue retired"] != 1 || count["tenants/red active"] != 1 ||
 		count[" active"] != 1 {
 		t.Error(count)
+	}
+}
+
+// Allocations stand for the work, because they do not depend on the machine's load.
+func TestUnsealingAgainOpensOnlyNewKeys(t *testing.T) {
+	log, key := statetest.New(t, keyring.Module()), kek(t)
+	open := keyring.New(log.Store, log, key, "c1")
+	public, _, err := keyring.NewRecovery()
+	must(t, err)
+	must(t, open.Initialise(ctx, "test", public))
+
+	for _, tenant := range strings.Fields("a b c d e f g h") {
+		_, err := open.CreateKey(ctx, "tenants/"+tenant+"/keys/k", algorithm.P384, "test")
+		must(t, err)
+	}
+
+	first := testing.AllocsPerRun(3, func() { must(t, keyring.New(log.Store, log, key, "c1").Unseal(ctx)) })
+	again := testing.AllocsPerRun(3, func() { must(t, open.Unseal(ctx)) })
+	if again > first/2 {
+		t.Errorf("allocations of a repeated Unseal: got %.0f, want under half of the first one's %.0f", again, first)
 	}
 }
