@@ -143,7 +143,7 @@ job-runner:
 
 test-slow: job-runner ## the other tests in process: side features, every command, rotations, real timers, the contract of the releases
 	@test/setup.sh test
-	@$(FIXED) $(JOBS) -dir build/test-slow -short "$(SLOW)"
+	@$(FIXED) $(JOBS) -dir build/test-slow -short "$(SLOW)" -since '$(SINCE)'
 
 test-changed: job-runner ## those tests of test and test-slow that the uncommitted changes can affect (SINCE=main: all changes of a branch)
 	@test/setup.sh test
