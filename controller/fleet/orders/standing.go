@@ -34,7 +34,7 @@ type Standing struct {
 	// UnderRevoked have a chain with a revoked CA, whichever CA the cluster names now. RevokedCA is that of the first.
 	UnderRevoked []string
 	RevokedCA    *authority.Issuer
-	// CutShort have a chain in which a CA ends before the node's own certificate.
+	// CutShort have a chain in which a CA ends before the node's own certificate, or with it.
 	CutShort []ShortChain
 }
 
@@ -150,7 +150,7 @@ type standingStore struct {
 	proven                 []byte
 	isSeparate, isManaged  bool
 	facts                  *agentv1.StoreFacts
-	cutAt                  time.Time // the end of the order's chain, if that is before the end of its leaf
+	cutAt                  time.Time // the end of the order's chain, if a CA sets it
 }
 
 func readStandingStores(ctx context.Context, q state.Querier, cluster string) ([]standingStore, error) {
@@ -160,7 +160,8 @@ func readStandingStores(ctx context.Context, q state.Querier, cluster string) ([
 	}, `SELECT s.node, coalesce((SELECT names FROM nodes WHERE name = s.node), ''), coalesce(s.facts, x''), s.proven_sha256,
 		coalesce(o.authority, ''), coalesce(o.chain, ''), coalesce(o.weak, ''), s.wanted_sha256 IS NOT NULL,
 		s.store = 'client' OR o.name IS NOT NULL OR EXISTS (SELECT 1 FROM stores p WHERE p.node = s.node AND p.store = 'peers'),
-		coalesce((SELECT s.not_after_ms FROM certificates c WHERE c.sha256 = o.leaf_sha256 AND s.not_after_ms < c.not_after), 0)
+		coalesce((SELECT s.not_after_ms FROM certificates c WHERE c.sha256 = o.leaf_sha256 AND (s.not_after_ms < c.not_after
+			OR s.not_after_ms = (SELECT i.not_after FROM issuers i WHERE i.name = c.issuer))), 0)
 		FROM stores s LEFT JOIN signer_orders o ON o.node = s.node AND o.store = s.store AND o.leaf_sha256 = s.leaf_sha256
 		WHERE `+state.Below("s.node")+` ORDER BY s.node`, cluster)
 }

@@ -78,6 +78,18 @@ func TestAnIntermediateThatEndsSoonIsReportedWithItsRemedy(t *testing.T) {
 	n.wantCondition("cql-ca-expires", "")
 }
 
+func TestALeafThatEndsWithItsIntermediateIsReported(t *testing.T) {
+	t.Parallel()
+	n := newOrderingNode(newUser(t), "person")
+	now := n.w.Log.Clock.Now()
+	n.issuing = n.root.Below("Ending", func(c *x509.Certificate) { c.NotAfter = now.Add(49 * time.Hour) })
+
+	leaf := n.issuing.Sign(n.mustOrder(), now, func(c *x509.Certificate) { c.NotAfter = n.issuing.Certificate.NotAfter })
+	n.answers(0, "accepted", leaf, n.issuing.Certificate)
+	n.install(leaf)
+	n.wantCondition("cql-ca-expires", "critical")
+}
+
 func TestOrdersKeepTheRulesOfTheLastReleaseUntilTheUpgradeIsFinalized(t *testing.T) {
 	t.Parallel()
 	w := resttest.Start(t, resttest.Options{Unfinalized: true})

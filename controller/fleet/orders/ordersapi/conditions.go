@@ -41,7 +41,7 @@ var (
 		Check: health.CheckAgents, Runbook: "ca-compromised", Doc: "A CQL port serves a chain of another CA in which a CA is revoked."})
 	endingChain = health.Define(health.Kind{Type: "cql-ca-expires", Scope: health.Cluster, Severity: health.Warning, Worst: health.Error,
 		Check: health.CheckExpiry,
-		Doc:   "A CA in the chain of a CQL port expires within 21 days, before the node's certificate. It is an error in the last 7 days."})
+		Doc:   "A CA in the chain of a CQL port expires within 21 days, and cuts the node's certificate short. It is an error in the last 7 days."})
 	weakChain = health.Define(health.Kind{Type: "cql-ca-weak", Scope: health.Cluster, Severity: health.Warning,
 		Check: health.CheckRules, Advice: true, Doc: "The CQL ports serve a chain of another CA that is below CSM's minimum."})
 )
@@ -128,7 +128,7 @@ func judgeShortChains(cluster string, all []orders.ShortChain, now time.Time) []
 	ca := resource.Last(first.Authority)
 	c := endingChain.On(cluster, "a CA of %s expires at %s, and with it the chain of %s (nodes with such a chain: %d)", ca,
 		first.End.UTC().Format(time.RFC3339), resource.Last(first.Node), len(ending)).WorstIf(first.End.Sub(now) <= health.LeafError)
-	return []health.Condition{c.Fix("have the intermediate renewed, and run {}; or have the nodes' next orders signed by another CA",
+	return []health.Condition{c.Fix("if it is an intermediate, have it renewed, and run {}; otherwise have the nodes' next orders signed by another CA",
 		"csm ca answer "+ca+" issuing.pem")}
 }
 
