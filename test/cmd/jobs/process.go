@@ -13,12 +13,13 @@ import (
 )
 
 // initScript is the first process of a job's namespaces. It waits for the network, and then reaps the job's orphans.
-// 10.0.2.3 is the name server of slirp4netns.
+// 10.0.2.3 is the name server of slirp4netns. All jobs share the file that names it, so none truncates it.
 const initScript = `set -e
 read -r -n 1 <&3
 exec 3<&-
 mount -t proc proc /proc
-names=$(mktemp); echo nameserver 10.0.2.3 >"$names"; chmod 644 "$names"; mount --bind "$names" /etc/resolv.conf; rm "$names"
+echo nameserver 10.0.2.3 1<>/run/csm-test-resolv.conf
+mount --bind /run/csm-test-resolv.conf /etc/resolv.conf
 "$@"
 exit`
 
