@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/cassandra-security-manager/csm/agent/supervisor"
+	"github.com/cassandra-security-manager/csm/internal/trustedfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -18,8 +19,6 @@ const RunningProgram = "/proc/self/exe"
 
 // relaunchCall matches the command that `csm-agent join` writes into a hook.
 var relaunchCall = regexp.MustCompile(`(?m)^[^#\n]*?'((?:[^'\n]|'\\'')+)' helper relaunch `)
-
-var interpreterLine = regexp.MustCompile(`^#![ \t]*(/\S+)`)
 
 // readHook returns the start of a hook, which may be a large program, or nil.
 func readHook(hook string) []byte {
@@ -35,8 +34,8 @@ func readHook(hook string) []byte {
 
 // CheckHookPrograms refuses a hook whose interpreter or csm-agent another user can change. They run with the hook's rights.
 func CheckHookPrograms(hook string) error {
-	if line := interpreterLine.FindSubmatch(readHook(hook)); line != nil {
-		if _, err := Trusted(string(line[1])); err != nil {
+	if interpreter := trustedfile.Interpreter(hook); interpreter != "" {
+		if _, err := Trusted(interpreter); err != nil {
 			return err
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/cassandra-security-manager/csm/internal/trustedfile"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -24,29 +25,15 @@ import (
 // noFollow opens neither a symbolic link nor, with a wait, a named pipe.
 const noFollow = syscall.O_NOFOLLOW | syscall.O_NONBLOCK
 
-func ownedByUs(info fs.FileInfo) bool {
-	uid := int(info.Sys().(*syscall.Stat_t).Uid)
-	return uid == 0 || uid == os.Geteuid()
-}
-
 // Trusted returns the real path of a file that only root or this process's user can change or replace.
 func Trusted(path string) (string, error) {
-	real, err := filepath.EvalSymlinks(path)
+	real, err := trustedfile.Check(path)
+	if unsafe, ok := errors.AsType[*trustedfile.UnsafeError](err); ok {
+		return "", fault.New(fault.Refused, "untrusted-file", "cannot use %s: a user other than root can change %s", path, unsafe.Path).
+			Do("run `chown root %[1]s && chmod go-w %[1]s`", unsafe.Path)
+	}
 	if err != nil {
 		return "", fault.New(fault.NotFound, "untrusted-file", "cannot use %s: %v", path, err).Do("see docs/guides/migration.md")
-	}
-	for _, p := range []string{real, filepath.Dir(path)} {
-		for ; p != filepath.Dir(p); p = filepath.Dir(p) {
-			info, err := os.Stat(p)
-			if err != nil {
-				return "", err
-			}
-			sticky := info.IsDir() && info.Mode()&fs.ModeSticky != 0
-			if !ownedByUs(info) || info.Mode().Perm()&0o022 != 0 && !sticky {
-				return "", fault.New(fault.Refused, "untrusted-file", "cannot use %s: a user other than root can change %s", path, p).
-					Do("run `chown root %[1]s && chmod go-w %[1]s`", p)
-			}
-		}
 	}
 	return real, nil
 }
@@ -55,7 +42,7 @@ func Trusted(path string) (string, error) {
 // at any file that root may write.
 func resolve(path string) (string, error) {
 	for p := path; p != filepath.Dir(p); p = filepath.Dir(p) {
-		if info, err := os.Lstat(p); err == nil && info.Mode()&fs.ModeSymlink != 0 && !ownedByUs(info) {
+		if info, err := os.Lstat(p); err == nil && info.Mode()&fs.ModeSymlink != 0 && !trustedfile.HasTrustedOwner(info) {
 			return "", fault.New(fault.Refused, "untrusted-file", "the symbolic link %s does not belong to root", p).
 				Do("name the real path of cassandra.yaml in agent.yaml")
 		}

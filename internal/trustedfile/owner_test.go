@@ -1,6 +1,6 @@
 //go:build unix
 
-package restart
+package trustedfile
 
 import (
 	"io/fs"
@@ -17,9 +17,9 @@ type ownedFile struct {
 
 func (f ownedFile) Sys() any { return &syscall.Stat_t{Uid: uint32(f.uid)} }
 
-func TestOnlyFilesOfRootAndOfThisUserAreOurs(t *testing.T) {
+func TestOnlyFilesOfRootAndOfThisUserAreTrusted(t *testing.T) {
 	for uid, want := range map[int]bool{0: true, os.Geteuid(): true, os.Geteuid() + 1: false} {
-		if got := ownedByUs(ownedFile{uid: uid}); got != want {
+		if got := HasTrustedOwner(ownedFile{uid: uid}); got != want {
 			t.Errorf("user %d: got %t, want %t", uid, got, want)
 		}
 	}
