@@ -64,6 +64,24 @@ groups:
       summary: "No controller says whether its keys are open"
       description: "Silence here hides a sealed keyring."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
+  - alert: CSMSealBroken
+    expr: "csm_seal_restart_fails == 1"
+    for: 5m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ $labels.instance }} could not open its keys after a restart"
+      description: "Do not restart it. csm doctor names the cause."
+      runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
+  - alert: CSMSealUntested
+    expr: "csm_keyring_sealed == 0 unless csm_seal_restart_fails"
+    for: 30m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.instance }} does not say whether its seals work"
+      description: "Silence here hides a broken seal. A controller of 1.0 or earlier tests none."
+      runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
   - alert: CSMStateDiffers
     expr: "max(csm_state_checksum_mismatch) > 0"
     labels:

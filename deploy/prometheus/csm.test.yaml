@@ -19,6 +19,8 @@ tests:
     values: "0x1600"
   - series: "csm_keyring_sealed{instance=\"csm1:9644\", job=\"csm\"}"
     values: "0x1600"
+  - series: "csm_seal_restart_fails{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "0x1600"
   - series: "csm_state_checksum_mismatch{instance=\"csm1:9644\", job=\"csm\"}"
     values: "0x1600"
   - series: "csm_state_checksum_last_verified_timestamp_seconds{instance=\"csm1:9644\", job=\"csm\"}"
@@ -66,6 +68,8 @@ tests:
   - {eval_time: 26h, alertname: CSMVaultSilent, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMKeyringSealed, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMKeyringSilent, exp_alerts: []}
+  - {eval_time: 26h, alertname: CSMSealBroken, exp_alerts: []}
+  - {eval_time: 26h, alertname: CSMSealUntested, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateDiffers, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateRolledBack, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateNotVerified, exp_alerts: []}
@@ -188,6 +192,42 @@ tests:
       exp_annotations:
         summary: "csm1:9644 cannot use its keys"
         description: "Look at seal in controller.yaml."
+        runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
+- name: CSMSealBroken
+  interval: 1m
+  input_series:
+  - series: "csm_seal_restart_fails{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "1x1600"
+  - series: "csm_keyring_sealed{instance=\"csm2:9644\", job=\"csm\"}"
+    values: "0x1600"
+  - series: "csm_seal_restart_fails{instance=\"csm2:9644\", job=\"csm\"}"
+    values: "0x1600"
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: CSMSealBroken
+    exp_alerts:
+    - exp_labels: {severity: critical, instance: "csm1:9644", job: "csm"}
+      exp_annotations:
+        summary: "csm1:9644 could not open its keys after a restart"
+        description: "Do not restart it. csm doctor names the cause."
+        runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
+- name: CSMSealUntested
+  interval: 1m
+  input_series:
+  - series: "csm_keyring_sealed{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "0x1600"
+  - series: "csm_keyring_sealed{instance=\"csm2:9644\", job=\"csm\"}"
+    values: "0x1600"
+  - series: "csm_seal_restart_fails{instance=\"csm2:9644\", job=\"csm\"}"
+    values: "0x1600"
+  alert_rule_test:
+  - eval_time: 31m
+    alertname: CSMSealUntested
+    exp_alerts:
+    - exp_labels: {severity: warning, instance: "csm1:9644", job: "csm"}
+      exp_annotations:
+        summary: "csm1:9644 does not say whether its seals work"
+        description: "Silence here hides a broken seal. A controller of 1.0 or earlier tests none."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
 - name: CSMKeyringSilent
   interval: 1m

@@ -37,7 +37,7 @@ func (s Sealer) Open(sealed, aad []byte) (keyring.Secret, error) {
 	return keyring.NewSecret(plain), err
 }
 
-// callOnce opens the token for a single call. That is enough, because a controller rarely seals or opens its key after startup.
+// callOnce opens the token for a single call. That is enough, because a controller uses its seal only every few minutes.
 func (s Sealer) callOnce(method string, r wire.SealRequest) ([]byte, error) {
 	p, err := profile.Read(s.Token.Profile)
 	if err != nil {

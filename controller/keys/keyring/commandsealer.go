@@ -2,17 +2,20 @@ package keyring
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os/exec"
 	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/internal/redact"
+	"github.com/cassandra-security-manager/csm/internal/trustedfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -39,6 +42,8 @@ const (
 type CommandSealer struct {
 	Program, Key string
 	Timeout      time.Duration
+	// Logger gets a warning at each run of a program that another user can change. The default is slog's.
+	Logger *slog.Logger
 }
 
 // commandCopy is the sealed form. Key is the name that wrapped it.
@@ -116,7 +121,28 @@ func (s CommandSealer) isCurrent(sealed []byte) bool {
 	return json.Unmarshal(sealed, &c) == nil && c.Key == s.Key
 }
 
+// unsafePath returns the file or folder through which another user can change the program or its interpreter, or "".
+// A missing program is left to run, which reports it.
+func (s CommandSealer) unsafePath() string {
+	for _, program := range []string{s.Program, trustedfile.Interpreter(s.Program)} {
+		if program == "" {
+			continue
+		}
+
+		_, err := trustedfile.Check(program)
+		if unsafe, ok := errors.AsType[*trustedfile.UnsafeError](err); ok {
+			return unsafe.Path
+		}
+	}
+	return ""
+}
+
 func (s CommandSealer) run(verb, key string, input []byte) ([]byte, error) {
+	if path := s.unsafePath(); path != "" {
+		cmp.Or(s.Logger, slog.Default()).Warn("another user can change the seal's program, and so get the seal's key",
+			"program", s.Program, "path", path)
+	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), s.Timeout)
 	defer cancel()
 

@@ -84,19 +84,25 @@ func sealPairs(pairs []*pair.Pair, sealers []Sealer) (f kekFile, err error) {
 		return f, fault.New(fault.Invalid, "no-custodians", "there are no custodians yet, and nothing else seals the key encryption key").
 			Do("add a seal of another type to seal.also; `csm key custodians` says when it can go")
 	}
-	f.Format = 1
-	for i, p := range pairs {
+	var sealed []kekPair
+	for _, p := range pairs {
 		copies, err := sealPair(p, able)
 		if err != nil {
 			return f, err
 		}
-		if i == 0 {
-			f.Public, f.Sealer, f.Sealed, f.Also = p.Public(), copies[0].Sealer, copies[0].Sealed, copies[1:]
-		} else {
-			f.Next = &kekPair{p.Public(), copies}
-		}
+		sealed = append(sealed, kekPair{p.Public(), copies})
 	}
-	return f, nil
+	return fileOf(sealed), nil
+}
+
+// fileOf reverses allPairs.
+func fileOf(pairs []kekPair) kekFile {
+	copies := pairs[0].Copies
+	f := kekFile{Format: 1, Public: pairs[0].Public, Sealer: copies[0].Sealer, Sealed: copies[0].Sealed, Also: copies[1:]}
+	if len(pairs) > 1 {
+		f.Next = &pairs[1]
+	}
+	return f
 }
 
 func sealPair(p *pair.Pair, sealers []Sealer) (copies []kekCopy, err error) {

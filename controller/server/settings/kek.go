@@ -17,7 +17,7 @@ func CreateKEK(d datadir.Dir, cfg Config) (*keyring.KEK, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := cfg.sealers(v)
+	s, err := cfg.sealers(v, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -43,11 +43,11 @@ func ReadKEK(d datadir.Dir, cfg Config) (*keyring.KEK, error) {
 	if err != nil {
 		return nil, err
 	}
-	return cfg.readKEK(d, v)
+	return cfg.readKEK(d, v, nil)
 }
 
-func (c *Config) readKEK(d datadir.Dir, v *vault.Client) (*keyring.KEK, error) {
-	s, err := c.sealers(v)
+func (c *Config) readKEK(d datadir.Dir, v *vault.Client, log *slog.Logger) (*keyring.KEK, error) {
+	s, err := c.sealers(v, log)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ const sealWait = 30 * time.Second
 // After sealWait it returns the key sealed, so that the controller votes; the keeper retries. A key that has custodians
 // is returned sealed at once: they can only reach a running controller.
 func AwaitKEK(ctx context.Context, d datadir.Dir, cfg Config, v *vault.Client, log *slog.Logger) (*keyring.KEK, error) {
-	kek, err := cfg.readKEK(d, v)
+	kek, err := cfg.readKEK(d, v, log)
 	if err != nil {
 		return nil, err
 	}

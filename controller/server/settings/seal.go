@@ -89,7 +89,7 @@ func (c *Config) checkSeal(p *config.Problems) {
 			p.Add(key("name"), fmt.Sprintf("%.80q waits for its custodians, who can reach only a controller that runs", s.Name),
 				"seal by another token, or give this one a pin")
 		case s.Type == "passphrase" || s.Type == "systemd-credential":
-			if _, err := c.sealer(s, nil); err != nil {
+			if _, err := c.sealer(s, nil, nil); err != nil {
 				addFault(p, key("type"), err)
 			}
 		}
@@ -104,23 +104,24 @@ func (c *Config) sealToken(name string) *hsm.TokenConfig {
 	return nil
 }
 
-func (c *Config) sealer(s FurtherSeal, v *vault.Client) (keyring.Sealer, error) {
+func (c *Config) sealer(s FurtherSeal, v *vault.Client, log *slog.Logger) (keyring.Sealer, error) {
 	switch s.Type {
 	case "vault":
 		return v.Sealer(s.Name), nil
 	case keyring.KindCustodians:
 		return &keyring.CustodianSealer{}, nil
 	case keyring.KindCommand:
-		return keyring.CommandSealer{Program: s.Path, Key: s.Name, Timeout: keyring.CommandTimeout}, nil
+		return keyring.CommandSealer{Program: s.Path, Key: s.Name, Timeout: keyring.CommandTimeout, Logger: log}, nil
 	case "pkcs11":
 		return hsm.Sealer{Token: *c.sealToken(s.Name), Dir: c.DataDir, Log: slog.New(slog.DiscardHandler)}, nil // its errors make a log unnecessary
 	}
 	return keyring.NewSealer(keyring.SealConfig{Type: s.Type, Path: s.Path, Name: s.Name})
 }
 
-func (c *Config) sealers(v *vault.Client) (out []keyring.Sealer, err error) {
+// sealers returns the configured seals. Without a log, their warnings go to stderr.
+func (c *Config) sealers(v *vault.Client, log *slog.Logger) (out []keyring.Sealer, err error) {
 	for _, s := range c.Seal.All() {
-		one, err := c.sealer(s, v)
+		one, err := c.sealer(s, v, log)
 		if err != nil {
 			return nil, err
 		}

@@ -166,10 +166,10 @@ func TestAWSKMSSealsAController(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(c.Data(), "kek", "master.key")); err == nil {
 		t.Error("got a master key on the disk, want none")
 	}
-	sealed := readKEK()
 
 	t.Log("a denial ends the start")
 	c.Kill()
+	sealed := readKEK()
 	k.fault.Store("Decrypt")
 	if out, err := c.Command(ctx, "run"); err == nil || !strings.Contains(out, "was not allowed to unwrap") {
 		t.Fatalf("run: got %v and %q, want a refusal", err, out)
@@ -186,20 +186,25 @@ func TestAWSKMSSealsAController(t *testing.T) {
 		}
 		return nil
 	}))
-	k.fault.Store("")
-	signs()
 	if !bytes.Equal(readKEK(), sealed) {
 		t.Error("kek.json changed during the faults, want it unchanged")
 	}
+	k.fault.Store("")
+	signs()
 
 	t.Log("another key in seal.name takes one restart")
 	c.Kill()
 	config, err := os.ReadFile(c.Config)
 	must(t, err)
-	must(t, os.WriteFile(c.Config, bytes.Replace(config, []byte(key), []byte(k.createKey()), 1), 0o600))
+	next := k.createKey()
+	must(t, os.WriteFile(c.Config, bytes.Replace(config, []byte(key), []byte(next), 1), 0o600))
 	must(t, c.Start())
 	signs()
-	if bytes.Equal(readKEK(), sealed) {
-		t.Error("kek.json is unchanged, want it sealed by the new key")
+	var file struct{ Sealed []byte }
+	var wrapped struct{ Key string }
+	must(t, json.Unmarshal(readKEK(), &file))
+	must(t, json.Unmarshal(file.Sealed, &wrapped))
+	if wrapped.Key != next {
+		t.Errorf("got kek.json sealed by %s, want %s", wrapped.Key, next)
 	}
 }

@@ -15,7 +15,7 @@ var (
 		Check: health.CheckControllers, Doc: "A controller has a problem with its key encryption key."})
 )
 
-// conditions reports sealed controllers, and problems with key encryption keys.
+// conditions reports sealed controllers, and problems with key encryption keys and their seals.
 func (d Deps) conditions(ctx context.Context) (out []health.Condition, err error) {
 	all, err := d.Keyring.KEKStatuses(ctx)
 	for _, s := range all {
@@ -31,5 +31,5 @@ func (d Deps) conditions(ctx context.Context) (out []health.Condition, err error
 		}
 		out = append(out, c.From(s.SealedSince))
 	}
-	return out, err
+	return append(out, d.sealConditions()...), err
 }

@@ -49,7 +49,9 @@ func Feature(d Deps) feature.Feature {
 	f.Loops = []feature.Loop{{Name: "settle the keys of bound tenants", AfterRestore: feature.Local, Every: 10 * time.Second,
 		Rest: 50 * time.Millisecond,
 		Wake: []string{keyring.BindingsChanged, keyring.DEKs, keyring.KEKs, resource.Controller("")}, Run: d.Keyring.SettleBindings},
-		{Name: "look after the key encryption key", AfterRestore: feature.Local, Run: d.Keeper.Run}}
+		{Name: "look after the key encryption key", AfterRestore: feature.Local, Run: d.Keeper.Run},
+		{Name: "test the seals", AfterRestore: feature.Local, Run: d.Keeper.WatchSeals}}
+	f.Metrics = []feature.Metrics{d.sealMetrics()}
 	return f
 }
 

@@ -1,5 +1,5 @@
 // Package localkek maintains a running controller's key encryption key. It opens the key with the custodians' shares,
-// seals it to new custodians, replaces it on request, and reports its status to the state.
+// seals it to new custodians, replaces it on request, tests its seals, and reports its status to the state.
 //
 // It refuses a share of other custodians, and a second share from the same person. A share is only in memory, for at
 // most shamir.GatherFor, and it is audited before it counts.
@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -58,6 +59,8 @@ type Keeper struct {
 	// giving is held while a share is checked, audited and counted, and while the count is reported.
 	giving sync.Mutex
 	shares shamir.Gathering
+
+	seals atomic.Pointer[SealStatus]
 }
 
 // Progress says how many of the required shares a controller has received.
