@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds deb and rpm of the programs into build/packages. BINARIES holds programs for PACKAGE_ARCH; HOST_BINARIES holds the
 # same programs for this machine, which write their own man pages and completions. csm-pkcs11 has neither: it has no commands.
+# KMS_DIR, if set, holds csm-kms and its notices for a fourth package.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 : "${BINARIES:?}" "${HOST_BINARIES:?}" "${PACKAGE_ARCH:?}" "${PACKAGE_VERSION:?}" "${NFPM:?}"
@@ -30,10 +31,16 @@ notices() { go run ./packaging/notices "linux/$PACKAGE_ARCH" "$@" >"$out/stage/$
 notices ./controller/cmd/csm-controller ./controller/cmd/csm-pkcs11
 notices ./agent/cmd/csm-agent
 notices ./controller/cmd/csm
+packages=(csm-controller csm-agent csm)
+if [ -n "${KMS_DIR:-}" ]; then
+  install -m 0755 "$KMS_DIR/csm-kms" "$out/stage/bin/csm-kms"
+  install -m 0644 "$KMS_DIR/NOTICES-csm-kms.txt" "$out/stage/csm-kms.notices"
+  packages+=(csm-kms)
+fi
 # One format beside the other: compressing takes one processor, and most of the time.
-(for program in csm-controller csm-agent csm; do "$NFPM" package --config "packaging/nfpm/$program.yaml" --packager deb --target "$to/"; done) &
+(for program in "${packages[@]}"; do "$NFPM" package --config "packaging/nfpm/$program.yaml" --packager deb --target "$to/"; done) &
 debs=$!
-for program in csm-controller csm-agent csm; do
+for program in "${packages[@]}"; do
   "$NFPM" package --config "packaging/nfpm/$program.yaml" --packager rpm --target "$to/"
 done
 wait "$debs"

@@ -40,13 +40,22 @@ check() {
   fi
 }
 
+# csm-kms is a module of its own, with notices of its own. Its cloud SDKs take minutes, so only a release builds it.
+build_kms() {
+  local arch=$1 dir=$2
+  go build -o "$work/notices" ./packaging/notices
+  (cd deploy/kms && CGO_ENABLED=0 GOOS=linux GOARCH=$arch go build -ldflags "$GO_LDFLAGS" -o "$dir/csm-kms" .)
+  (cd deploy/kms && "$work/notices" "linux/$arch" .) >"$dir/NOTICES-csm-kms.txt"
+}
+
 build_platform() {
   local os=$1 arch=$2 name=csm_${version}_$1_$2 sources source
   local dir=$work/$name
   read -ra sources <<<"${programs[$os]}"
   mkdir "$dir"
   if [ "$os" = linux ]; then
-    PACKAGE_OUT=$out make packages VERSION="v$version" PACKAGE_VERSION="$version" PACKAGE_ARCH="$arch"
+    build_kms "$arch" "$dir"
+    KMS_DIR=$dir PACKAGE_OUT=$out make packages VERSION="v$version" PACKAGE_VERSION="$version" PACKAGE_ARCH="$arch"
     for source in "${sources[@]}"; do install "build/bin/$arch/${source##*/}" "$dir"; done
   else
     GOOS=$os GOARCH=$arch go build -ldflags "$GO_LDFLAGS" -o "$dir/" "${sources[@]/#/./}"
