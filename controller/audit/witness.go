@@ -2,7 +2,6 @@ package audit
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -29,14 +28,25 @@ var forkFound = events.Type{Name: "audit.fork", Severity: events.Critical, Secur
 // Witness is each controller's part: it signs checkpoints. Its key and the last checkpoint that it signed are in Dir,
 // outside the replicated state, so that neither a backup nor another controller can replace them.
 type Witness struct {
-	Audit           Log
-	Log             state.Log
-	Events          *events.Recorder
+	Audit  Log
+	Log    state.Log
+	Events *events.Recorder
+	// Keyring seals the key once state.SealedCredentials is in force.
+	Keyring         Keyring
 	Controller, Dir string
 }
 
-// Cosign signs the newest checkpoint, unless this controller already has.
+// Cosign signs the newest checkpoint, unless this controller already has, or is sealed.
 func (w Witness) Cosign(ctx context.Context) error {
+	if w.sealsKey() {
+		if !w.Keyring.Unsealed() {
+			return nil
+		}
+		if err := w.sealOldKey(ctx); err != nil {
+			return err
+		}
+	}
+
 	newest, err := state.Read(ctx, w.Audit.Store, func(ctx context.Context, q state.Querier) ([]Checkpoint, error) {
 		return readCheckpoints(ctx, q, "ORDER BY size DESC LIMIT 1")
 	})
@@ -55,7 +65,7 @@ func (w Witness) Cosign(ctx context.Context) error {
 	if err := w.checkHistory(ctx, c); err != nil {
 		return err
 	}
-	signer, key, err := w.loadKey()
+	signer, key, err := w.loadKey(ctx)
 	if err != nil {
 		return err
 	}
@@ -95,25 +105,6 @@ func (w Witness) checkHistory(ctx context.Context, now auditfile.Checkpoint) err
 	e.Message = fmt.Sprintf("the audit log no longer begins with the %d events that %s signed earlier", last.Size,
 		w.Controller)
 	return w.Events.RecordNow(ctx, e.With("signedCheckpoint", string(saved)))
-}
-
-// loadKey reads the signing key and its verifier key. It generates them at the first use.
-func (w Witness) loadKey() (signer note.Signer, verifier string, err error) {
-	path := filepath.Join(w.Dir, "key")
-	saved, err := os.ReadFile(path)
-	private, verifier, _ := strings.Cut(strings.TrimSpace(string(saved)), "\n")
-	if errors.Is(err, fs.ErrNotExist) || err == nil && verifier != "" && !strings.HasPrefix(verifier, w.Controller+"+") {
-		if private, verifier, err = note.GenerateKey(rand.Reader, w.Controller); err == nil {
-			err = w.write("key", private+"\n"+verifier+"\n")
-		}
-	}
-	if err == nil {
-		signer, err = note.NewSigner(private)
-	}
-	if err != nil {
-		return nil, "", fmt.Errorf("load %s (delete it if it is damaged): %w", path, err)
-	}
-	return signer, verifier, nil
 }
 
 func (w Witness) write(name, content string) error {

@@ -142,7 +142,7 @@ func (s Services) people() feature.Feature {
 }
 
 func (s Services) audit() feature.Feature {
-	return auditapi.Feature(s.Env, auditapi.Deps{Ledger: s.Ledger, Audit: s.auditLog()})
+	return auditapi.Feature(s.Env, auditapi.Deps{Ledger: s.Ledger, Audit: s.auditLog(), Keyring: s.Keyring})
 }
 
 func (s Services) auditLog() audit.Log {

@@ -54,6 +54,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/privatekeys/privatekeysapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/scanapi"
+	"github.com/cassandra-security-manager/csm/controller/keys/erasure"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
@@ -96,6 +97,7 @@ var features = []struct {
 	{consensus.Module(), Services.system},
 	{restore.Module(), Services.restore}, // before the interceptors that write
 	{keyring.Module(archive.CheckNoHold), Services.keyring},
+	{erasure.Module(), func(s Services) feature.Feature { return erasure.Feature(s.Env, s.Quorum) }},
 	{hsmlog.Module(), Services.hsm},
 	{state.Module{Name: "vault"}, Services.vault},
 	{state.Module{Name: "apitls"}, func(s Services) feature.Feature { return s.apiPort.Feature(s.Env.Controller) }},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/erasure"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
@@ -86,6 +87,9 @@ func (b Base) run(ctx context.Context, ready func()) error {
 		return err
 	}
 	defer store.Close()
+	if err := (erasure.Eraser{Store: store, DataDir: b.Config.DataDir, Logger: b.Logger}).Erase(ctx); err != nil {
+		b.Logger.Warn("failed to erase unsealed password hashes before the start", "error", err)
+	}
 	if ccfg.Listener, err = ports.Listen("listen.cluster", b.Config.Listen.Cluster); err != nil {
 		return err
 	}

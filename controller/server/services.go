@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/routing"
 	"github.com/cassandra-security-manager/csm/controller/inventory/expiry"
+	"github.com/cassandra-security-manager/csm/controller/keys/erasure"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
@@ -67,6 +68,7 @@ type Base struct {
 type Quorum interface {
 	domain.Quorum
 	drill.Quorum
+	erasure.History
 	feature.Quorum
 	hsmapi.Members
 	localkek.Quorum

@@ -40,6 +40,7 @@ var (
 	userLocked      = declare("user.lock", events.High, true, "A user was locked after too many failed logins.")
 	userUnlocked    = declare("user.unlock", events.Low, true, "An administrator unlocked a user.")
 	passwordChanged = declare("user.set-password", events.Medium, true, "A user's password was changed.")
+	hashesSealed    = declare("user.seal-passwords", events.Info, false, "Password hashes of an earlier release were sealed.")
 	linkCreated     = declare("user.create-link", events.Medium, true, "A one-time login link was created.")
 	factorAdded     = declare("user.add-factor", events.Low, true,
 		"A user enrolled a second factor, or got new recovery codes.")

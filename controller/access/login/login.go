@@ -139,7 +139,7 @@ func (s *Service) directoryFor(ctx context.Context, source, name string) (Passwo
 }
 
 func (s *Service) checkPassword(ctx context.Context, u User, secret string) error {
-	ok, err := s.hasher.Matches(ctx, u.passwordHash(), secret)
+	ok, err := s.matches(ctx, u, u.passwordHash(), secret)
 	if err == nil && !ok {
 		return WrongPassword()
 	}

@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/access/person"
+	"github.com/cassandra-security-manager/csm/controller/keys/erasure"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -159,6 +160,7 @@ func Module(hooks Hooks) state.Module {
 			state.HandleSince(r, person.Schema, hooks.disableLeaver)
 			state.HandleSince(r, schemaLogins, hooks.changeUser)
 			state.HandleSince(r, schemaLogins, applySetPassword)
+			state.HandleSince(r, erasure.Schema, applySealHashes)
 			state.HandleSince(r, schemaLogins, applyFailure)
 			state.HandleSince(r, schemaLogins, applyAddFactor)
 			state.HandleSince(r, schemaLogins, applyRemoveFactor)
@@ -177,7 +179,8 @@ func Module(hooks Hooks) state.Module {
 				&clusterv1.RecordAPIKeyUse{}, &clusterv1.PruneLogins{}, &clusterv1.DisableLeaver{})
 			for command, event := range map[proto.Message]events.Type{&clusterv1.SetUserPassword{}: passwordChanged,
 				&clusterv1.AddUserFactor{}: factorAdded, &clusterv1.RemoveUserFactor{}: factorRemoved,
-				&clusterv1.CreateLoginLink{}: linkCreated, &clusterv1.AddTokenKey{}: keyRotated} {
+				&clusterv1.CreateLoginLink{}: linkCreated, &clusterv1.AddTokenKey{}: keyRotated,
+				&clusterv1.SealPasswordHashes{}: hashesSealed} {
 				r.Audit(command, event)
 			}
 		},

@@ -40,7 +40,7 @@ func (s *Service) CreateUser(ctx context.Context, n NewUser, actor string) (User
 		DisplayName: oneLine(n.DisplayName), Email: n.Email, Temporary: n.Temporary}
 	if n.Password != "" {
 		var err error
-		if c.PasswordHash, err = s.hashNew(ctx, User{Username: name}, n.Password); err != nil {
+		if c.PasswordHash, err = s.hashNew(ctx, User{UID: c.Uid, Username: name}, n.Password); err != nil {
 			return User{}, err
 		}
 	}
@@ -89,13 +89,13 @@ func checkEmail(email string) error {
 	return nil
 }
 
-// hashNew checks a new password against the policy and the user's earlier passwords, and hashes it.
+// hashNew checks a new password against the policy and the user's earlier passwords, and returns its hash as it is stored.
 func (s *Service) hashNew(ctx context.Context, u User, secret string) (string, error) {
 	if err := password.Check(secret, u.Username, s.config.MinPasswordLength); err != nil {
 		return "", err
 	}
 	for _, earlier := range u.hashes {
-		same, err := s.hasher.Matches(ctx, earlier, secret)
+		same, err := s.matches(ctx, u, earlier, secret)
 		if same {
 			return "", fault.New(fault.Invalid, "password-reused", "the password is one of the user's last %d", passwordHistory).
 				Do("choose a new one")
@@ -104,7 +104,12 @@ func (s *Service) hashNew(ctx context.Context, u User, secret string) (string, e
 			return "", err
 		}
 	}
-	return s.hasher.Hash(ctx, secret)
+
+	hash, err := s.hasher.Hash(ctx, secret)
+	if err != nil {
+		return "", err
+	}
+	return s.sealHash(ctx, u, hash)
 }
 
 // SetPassword replaces a local user's password, unlocks the user and ends all sessions.

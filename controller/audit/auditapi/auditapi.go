@@ -33,6 +33,8 @@ var tags = []string{"audit"}
 type Deps struct {
 	Ledger ledger.Ledger
 	Audit  audit.Log
+	// Keyring seals the key that signs checkpoints.
+	Keyring audit.Keyring
 }
 
 type api struct {
@@ -46,7 +48,7 @@ type api struct {
 func Feature(env feature.Env, d Deps) feature.Feature {
 	sealer := audit.Sealer{Store: env.Store, Log: env.Log, Clock: env.Clock, Origin: audit.Origin(env.SystemID)}
 	witness := audit.Witness{Audit: d.Audit, Log: env.Log, Events: env.Events, Controller: env.Controller,
-		Dir: filepath.Join(env.DataDir, "audit")}
+		Keyring: d.Keyring, Dir: filepath.Join(env.DataDir, "audit")}
 	clock := &audit.ClockWatch{Events: env.Events, Controller: env.Controller}
 	return feature.Feature{
 		Permissions: permissions,

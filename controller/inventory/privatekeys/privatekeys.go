@@ -89,7 +89,7 @@ var reasons = map[Purpose]string{
 	Controller:    "the quorum must form while the HSM is away",
 	KeyEncryption: "it is decrypted into memory at each start; choose its protection with seal in controller.yaml",
 	Recovery:      "it must open backups when all controllers are lost",
-	AuditWitness:  "each controller signs checkpoints by itself, also while it is sealed",
+	AuditWitness:  "each controller signs checkpoints every few seconds, also while the HSM is away",
 	APIPort:       "every TLS handshake uses it",
 	OCSPSigner:    "it is short-lived, and answers while the HSM is away",
 	CQLClient:     "it is short-lived, and never stored",

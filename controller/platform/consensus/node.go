@@ -33,6 +33,7 @@ type Node struct {
 	dir   *directory
 	trans *transport.Transport
 	log   *wal.Log
+	snaps raft.SnapshotStore
 	raft  *raft.Raft
 	net   *raft.NetworkTransport
 	grpc  *grpc.Server
@@ -133,6 +134,7 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 	if err != nil {
 		return nil, err
 	}
+	n.snaps = snaps
 	if err := n.checkPrepared(snaps); err != nil {
 		return nil, err
 	}

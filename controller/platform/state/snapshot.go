@@ -383,8 +383,7 @@ func (s *Store) Restore(r io.ReadCloser) error {
 		return errClosed
 	}
 	ctx := context.Background()
-	old := s.current
-	number := old.number + 1
+	number := s.current.number + 1
 	info, err := placeSnapshot(ctx, s.opts.Dir, number, s.opts.NodeID, r)
 	if err != nil {
 		return err
@@ -392,29 +391,38 @@ func (s *Store) Restore(r io.ReadCloser) error {
 	if err := errors.Join(info.belongs(s.opts.ClusterID, s.opts.NodeID), checkLabel(r, info.Applied)); err != nil {
 		return errors.Join(err, os.RemoveAll(filepath.Dir(generationFile(s.opts.Dir, number))))
 	}
-	g, h, err := s.openGeneration(ctx, number)
+	h, err := s.switchTo(ctx, number)
 	if err != nil {
 		return err
 	}
-	if err := setCurrent(s.opts.Dir, number); err != nil {
-		return errors.Join(err, g.close())
-	}
-	s.mu.Lock()
-	s.current = g
-	s.mu.Unlock()
 	s.head = h
-	s.memory.forget()
 	s.delivered.Store(h.applied)
 	s.publish()
 	s.watches.notifyAll()
 	s.waiters.wake(h.applied)
-	s.background.Add(1)
-	go func() {
-		defer s.background.Done()
+	return nil
+}
+
+// switchTo makes a complete generation the current one, and removes the previous one when its readers have finished.
+// The caller must hold s.writing.
+func (s *Store) switchTo(ctx context.Context, number uint64) (head, error) {
+	old := s.current
+	g, h, err := s.openGeneration(ctx, number)
+	if err != nil {
+		return h, err
+	}
+	if err := setCurrent(s.opts.Dir, number); err != nil {
+		return h, errors.Join(err, g.close())
+	}
+	s.mu.Lock()
+	s.current = g
+	s.mu.Unlock()
+	s.memory.forget()
+	s.background.Go(func() {
 		old.drain()
 		if err := errors.Join(old.close(), os.RemoveAll(filepath.Dir(old.path))); err != nil {
 			s.log.Warn("failed to remove the replaced state; trying again at the next start", "error", err)
 		}
-	}()
-	return nil
+	})
+	return h, nil
 }

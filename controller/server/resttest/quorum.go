@@ -51,6 +51,12 @@ func (q *Quorum) Pending(name, fingerprint string) {
 	})
 }
 
+// HasHistory reports false, because a World keeps no log and no snapshot.
+func (*Quorum) HasHistory(uint64) (bool, error) { return false, nil }
+
+// DropHistory does nothing.
+func (*Quorum) DropHistory(context.Context, uint64) error { return nil }
+
 // Differ makes the checksums of two controllers unequal.
 func (q *Quorum) Differ() { q.set(func() { q.differ = true }) }
 

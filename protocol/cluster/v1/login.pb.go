@@ -177,7 +177,7 @@ type CreateUser struct {
 	Username    string                 `protobuf:"bytes,3,opt,name=username,proto3" json:"username,omitempty"`
 	DisplayName string                 `protobuf:"bytes,4,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
 	Email       string                 `protobuf:"bytes,5,opt,name=email,proto3" json:"email,omitempty"`
-	// In PHC string format. Empty for a user without a password.
+	// In PHC string format, and sealed since schema 10170. Empty for a user without a password.
 	PasswordHash string `protobuf:"bytes,6,opt,name=password_hash,json=passwordHash,proto3" json:"password_hash,omitempty"`
 	// The user must change the password after the first login.
 	Temporary     bool `protobuf:"varint,7,opt,name=temporary,proto3" json:"temporary,omitempty"`
@@ -676,6 +676,112 @@ func (x *SetUserPassword) GetKeepSession() string {
 	return ""
 }
 
+// SealPasswordHashes replaces the password hashes that an earlier release stored with their sealed forms.
+type SealPasswordHashes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Users         []*SealedHashes        `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SealPasswordHashes) Reset() {
+	*x = SealPasswordHashes{}
+	mi := &file_cluster_v1_login_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SealPasswordHashes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SealPasswordHashes) ProtoMessage() {}
+
+func (x *SealPasswordHashes) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_login_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SealPasswordHashes.ProtoReflect.Descriptor instead.
+func (*SealPasswordHashes) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SealPasswordHashes) GetUsers() []*SealedHashes {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+// SealedHashes holds all password hashes of one user. It is ignored if the user has another epoch by now.
+type SealedHashes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Hashes        []string               `protobuf:"bytes,3,rep,name=hashes,proto3" json:"hashes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SealedHashes) Reset() {
+	*x = SealedHashes{}
+	mi := &file_cluster_v1_login_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SealedHashes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SealedHashes) ProtoMessage() {}
+
+func (x *SealedHashes) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_login_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SealedHashes.ProtoReflect.Descriptor instead.
+func (*SealedHashes) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SealedHashes) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *SealedHashes) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *SealedHashes) GetHashes() []string {
+	if x != nil {
+		return x.Hashes
+	}
+	return nil
+}
+
 // RecordLoginFailure counts a wrong password or code. It is refused while the user is locked.
 type RecordLoginFailure struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -691,7 +797,7 @@ type RecordLoginFailure struct {
 
 func (x *RecordLoginFailure) Reset() {
 	*x = RecordLoginFailure{}
-	mi := &file_cluster_v1_login_proto_msgTypes[9]
+	mi := &file_cluster_v1_login_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -703,7 +809,7 @@ func (x *RecordLoginFailure) String() string {
 func (*RecordLoginFailure) ProtoMessage() {}
 
 func (x *RecordLoginFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[9]
+	mi := &file_cluster_v1_login_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -716,7 +822,7 @@ func (x *RecordLoginFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLoginFailure.ProtoReflect.Descriptor instead.
 func (*RecordLoginFailure) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RecordLoginFailure) GetId() string {
@@ -775,7 +881,7 @@ type AddUserFactor struct {
 
 func (x *AddUserFactor) Reset() {
 	*x = AddUserFactor{}
-	mi := &file_cluster_v1_login_proto_msgTypes[10]
+	mi := &file_cluster_v1_login_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -787,7 +893,7 @@ func (x *AddUserFactor) String() string {
 func (*AddUserFactor) ProtoMessage() {}
 
 func (x *AddUserFactor) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[10]
+	mi := &file_cluster_v1_login_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -800,7 +906,7 @@ func (x *AddUserFactor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddUserFactor.ProtoReflect.Descriptor instead.
 func (*AddUserFactor) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AddUserFactor) GetUser() string {
@@ -872,7 +978,7 @@ type RemoveUserFactor struct {
 
 func (x *RemoveUserFactor) Reset() {
 	*x = RemoveUserFactor{}
-	mi := &file_cluster_v1_login_proto_msgTypes[11]
+	mi := &file_cluster_v1_login_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -884,7 +990,7 @@ func (x *RemoveUserFactor) String() string {
 func (*RemoveUserFactor) ProtoMessage() {}
 
 func (x *RemoveUserFactor) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[11]
+	mi := &file_cluster_v1_login_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -897,7 +1003,7 @@ func (x *RemoveUserFactor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveUserFactor.ProtoReflect.Descriptor instead.
 func (*RemoveUserFactor) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{11}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RemoveUserFactor) GetUser() string {
@@ -933,7 +1039,7 @@ type CreateLoginLink struct {
 
 func (x *CreateLoginLink) Reset() {
 	*x = CreateLoginLink{}
-	mi := &file_cluster_v1_login_proto_msgTypes[12]
+	mi := &file_cluster_v1_login_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -945,7 +1051,7 @@ func (x *CreateLoginLink) String() string {
 func (*CreateLoginLink) ProtoMessage() {}
 
 func (x *CreateLoginLink) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[12]
+	mi := &file_cluster_v1_login_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -958,7 +1064,7 @@ func (x *CreateLoginLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateLoginLink.ProtoReflect.Descriptor instead.
 func (*CreateLoginLink) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{12}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CreateLoginLink) GetUser() string {
@@ -996,7 +1102,7 @@ type FactorProof struct {
 
 func (x *FactorProof) Reset() {
 	*x = FactorProof{}
-	mi := &file_cluster_v1_login_proto_msgTypes[13]
+	mi := &file_cluster_v1_login_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1114,7 @@ func (x *FactorProof) String() string {
 func (*FactorProof) ProtoMessage() {}
 
 func (x *FactorProof) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[13]
+	mi := &file_cluster_v1_login_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1127,7 @@ func (x *FactorProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FactorProof.ProtoReflect.Descriptor instead.
 func (*FactorProof) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{13}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FactorProof) GetId() string {
@@ -1071,7 +1177,7 @@ type StartSession struct {
 
 func (x *StartSession) Reset() {
 	*x = StartSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[14]
+	mi := &file_cluster_v1_login_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1083,7 +1189,7 @@ func (x *StartSession) String() string {
 func (*StartSession) ProtoMessage() {}
 
 func (x *StartSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[14]
+	mi := &file_cluster_v1_login_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1096,7 +1202,7 @@ func (x *StartSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSession.ProtoReflect.Descriptor instead.
 func (*StartSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{14}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *StartSession) GetId() string {
@@ -1208,7 +1314,7 @@ type RefreshSession struct {
 
 func (x *RefreshSession) Reset() {
 	*x = RefreshSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[15]
+	mi := &file_cluster_v1_login_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1220,7 +1326,7 @@ func (x *RefreshSession) String() string {
 func (*RefreshSession) ProtoMessage() {}
 
 func (x *RefreshSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[15]
+	mi := &file_cluster_v1_login_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1233,7 +1339,7 @@ func (x *RefreshSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshSession.ProtoReflect.Descriptor instead.
 func (*RefreshSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{15}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RefreshSession) GetId() string {
@@ -1289,7 +1395,7 @@ type RefreshSessionReply struct {
 
 func (x *RefreshSessionReply) Reset() {
 	*x = RefreshSessionReply{}
-	mi := &file_cluster_v1_login_proto_msgTypes[16]
+	mi := &file_cluster_v1_login_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1301,7 +1407,7 @@ func (x *RefreshSessionReply) String() string {
 func (*RefreshSessionReply) ProtoMessage() {}
 
 func (x *RefreshSessionReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[16]
+	mi := &file_cluster_v1_login_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1314,7 +1420,7 @@ func (x *RefreshSessionReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshSessionReply.ProtoReflect.Descriptor instead.
 func (*RefreshSessionReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{16}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RefreshSessionReply) GetGeneration() uint64 {
@@ -1343,7 +1449,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[17]
+	mi := &file_cluster_v1_login_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1355,7 +1461,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[17]
+	mi := &file_cluster_v1_login_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1368,7 +1474,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{17}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EndSession) GetId() string {
@@ -1403,7 +1509,7 @@ type CreateAPIKey struct {
 
 func (x *CreateAPIKey) Reset() {
 	*x = CreateAPIKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[18]
+	mi := &file_cluster_v1_login_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1415,7 +1521,7 @@ func (x *CreateAPIKey) String() string {
 func (*CreateAPIKey) ProtoMessage() {}
 
 func (x *CreateAPIKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[18]
+	mi := &file_cluster_v1_login_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1534,7 @@ func (x *CreateAPIKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAPIKey.ProtoReflect.Descriptor instead.
 func (*CreateAPIKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{18}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CreateAPIKey) GetId() string {
@@ -1497,7 +1603,7 @@ type DeleteAPIKey struct {
 
 func (x *DeleteAPIKey) Reset() {
 	*x = DeleteAPIKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[19]
+	mi := &file_cluster_v1_login_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1509,7 +1615,7 @@ func (x *DeleteAPIKey) String() string {
 func (*DeleteAPIKey) ProtoMessage() {}
 
 func (x *DeleteAPIKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[19]
+	mi := &file_cluster_v1_login_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1628,7 @@ func (x *DeleteAPIKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAPIKey.ProtoReflect.Descriptor instead.
 func (*DeleteAPIKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{19}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeleteAPIKey) GetId() string {
@@ -1544,7 +1650,7 @@ type RecordAPIKeyUse struct {
 
 func (x *RecordAPIKeyUse) Reset() {
 	*x = RecordAPIKeyUse{}
-	mi := &file_cluster_v1_login_proto_msgTypes[20]
+	mi := &file_cluster_v1_login_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1556,7 +1662,7 @@ func (x *RecordAPIKeyUse) String() string {
 func (*RecordAPIKeyUse) ProtoMessage() {}
 
 func (x *RecordAPIKeyUse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[20]
+	mi := &file_cluster_v1_login_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1569,7 +1675,7 @@ func (x *RecordAPIKeyUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordAPIKeyUse.ProtoReflect.Descriptor instead.
 func (*RecordAPIKeyUse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{20}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RecordAPIKeyUse) GetIds() []string {
@@ -1603,7 +1709,7 @@ type AddTokenKey struct {
 
 func (x *AddTokenKey) Reset() {
 	*x = AddTokenKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[21]
+	mi := &file_cluster_v1_login_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1721,7 @@ func (x *AddTokenKey) String() string {
 func (*AddTokenKey) ProtoMessage() {}
 
 func (x *AddTokenKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[21]
+	mi := &file_cluster_v1_login_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1734,7 @@ func (x *AddTokenKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenKey.ProtoReflect.Descriptor instead.
 func (*AddTokenKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{21}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AddTokenKey) GetId() string {
@@ -1677,7 +1783,7 @@ type PruneLogins struct {
 
 func (x *PruneLogins) Reset() {
 	*x = PruneLogins{}
-	mi := &file_cluster_v1_login_proto_msgTypes[22]
+	mi := &file_cluster_v1_login_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1689,7 +1795,7 @@ func (x *PruneLogins) String() string {
 func (*PruneLogins) ProtoMessage() {}
 
 func (x *PruneLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[22]
+	mi := &file_cluster_v1_login_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1702,7 +1808,7 @@ func (x *PruneLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLogins.ProtoReflect.Descriptor instead.
 func (*PruneLogins) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{22}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PruneLogins) GetUnusedMs() int64 {
@@ -1771,7 +1877,13 @@ const file_cluster_v1_login_proto_rawDesc = "" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12#\n" +
 	"\rpassword_hash\x18\x03 \x01(\tR\fpasswordHash\x12\x1c\n" +
 	"\ttemporary\x18\x04 \x01(\bR\ttemporary\x12!\n" +
-	"\fkeep_session\x18\x05 \x01(\tR\vkeepSession\"\x96\x01\n" +
+	"\fkeep_session\x18\x05 \x01(\tR\vkeepSession\"P\n" +
+	"\x12SealPasswordHashes\x12:\n" +
+	"\x05users\x18\x01 \x03(\v2\x1c.csm.cluster.v1.SealedHashesB\x06\xea\xe0\x18\x02\x102R\x05users\"`\n" +
+	"\fSealedHashes\x12\x17\n" +
+	"\x02id\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x02id\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12!\n" +
+	"\x06hashes\x18\x03 \x03(\tB\t\xea\xe0\x18\x05\b\x80\x04\x10\x04R\x06hashes\"\x96\x01\n" +
 	"\x12RecordLoginFailure\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
@@ -1880,7 +1992,7 @@ func file_cluster_v1_login_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_v1_login_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_v1_login_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_cluster_v1_login_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_cluster_v1_login_proto_goTypes = []any{
 	(ChangeUser_Action)(0),          // 0: csm.cluster.v1.ChangeUser.Action
 	(*AwaitRevocationRequest)(nil),  // 1: csm.cluster.v1.AwaitRevocationRequest
@@ -1892,32 +2004,35 @@ var file_cluster_v1_login_proto_goTypes = []any{
 	(*SyncUser)(nil),                // 7: csm.cluster.v1.SyncUser
 	(*ChangeUser)(nil),              // 8: csm.cluster.v1.ChangeUser
 	(*SetUserPassword)(nil),         // 9: csm.cluster.v1.SetUserPassword
-	(*RecordLoginFailure)(nil),      // 10: csm.cluster.v1.RecordLoginFailure
-	(*AddUserFactor)(nil),           // 11: csm.cluster.v1.AddUserFactor
-	(*RemoveUserFactor)(nil),        // 12: csm.cluster.v1.RemoveUserFactor
-	(*CreateLoginLink)(nil),         // 13: csm.cluster.v1.CreateLoginLink
-	(*FactorProof)(nil),             // 14: csm.cluster.v1.FactorProof
-	(*StartSession)(nil),            // 15: csm.cluster.v1.StartSession
-	(*RefreshSession)(nil),          // 16: csm.cluster.v1.RefreshSession
-	(*RefreshSessionReply)(nil),     // 17: csm.cluster.v1.RefreshSessionReply
-	(*EndSession)(nil),              // 18: csm.cluster.v1.EndSession
-	(*CreateAPIKey)(nil),            // 19: csm.cluster.v1.CreateAPIKey
-	(*DeleteAPIKey)(nil),            // 20: csm.cluster.v1.DeleteAPIKey
-	(*RecordAPIKeyUse)(nil),         // 21: csm.cluster.v1.RecordAPIKeyUse
-	(*AddTokenKey)(nil),             // 22: csm.cluster.v1.AddTokenKey
-	(*PruneLogins)(nil),             // 23: csm.cluster.v1.PruneLogins
+	(*SealPasswordHashes)(nil),      // 10: csm.cluster.v1.SealPasswordHashes
+	(*SealedHashes)(nil),            // 11: csm.cluster.v1.SealedHashes
+	(*RecordLoginFailure)(nil),      // 12: csm.cluster.v1.RecordLoginFailure
+	(*AddUserFactor)(nil),           // 13: csm.cluster.v1.AddUserFactor
+	(*RemoveUserFactor)(nil),        // 14: csm.cluster.v1.RemoveUserFactor
+	(*CreateLoginLink)(nil),         // 15: csm.cluster.v1.CreateLoginLink
+	(*FactorProof)(nil),             // 16: csm.cluster.v1.FactorProof
+	(*StartSession)(nil),            // 17: csm.cluster.v1.StartSession
+	(*RefreshSession)(nil),          // 18: csm.cluster.v1.RefreshSession
+	(*RefreshSessionReply)(nil),     // 19: csm.cluster.v1.RefreshSessionReply
+	(*EndSession)(nil),              // 20: csm.cluster.v1.EndSession
+	(*CreateAPIKey)(nil),            // 21: csm.cluster.v1.CreateAPIKey
+	(*DeleteAPIKey)(nil),            // 22: csm.cluster.v1.DeleteAPIKey
+	(*RecordAPIKeyUse)(nil),         // 23: csm.cluster.v1.RecordAPIKeyUse
+	(*AddTokenKey)(nil),             // 24: csm.cluster.v1.AddTokenKey
+	(*PruneLogins)(nil),             // 25: csm.cluster.v1.PruneLogins
 }
 var file_cluster_v1_login_proto_depIdxs = []int32{
 	5,  // 0: csm.cluster.v1.UpdateUser.same_person:type_name -> csm.cluster.v1.LinkedAccounts
 	0,  // 1: csm.cluster.v1.ChangeUser.action:type_name -> csm.cluster.v1.ChangeUser.Action
-	14, // 2: csm.cluster.v1.StartSession.factor:type_name -> csm.cluster.v1.FactorProof
-	1,  // 3: csm.cluster.v1.LoginService.AwaitRevocation:input_type -> csm.cluster.v1.AwaitRevocationRequest
-	2,  // 4: csm.cluster.v1.LoginService.AwaitRevocation:output_type -> csm.cluster.v1.AwaitRevocationResponse
-	4,  // [4:5] is the sub-list for method output_type
-	3,  // [3:4] is the sub-list for method input_type
-	3,  // [3:3] is the sub-list for extension type_name
-	3,  // [3:3] is the sub-list for extension extendee
-	0,  // [0:3] is the sub-list for field type_name
+	11, // 2: csm.cluster.v1.SealPasswordHashes.users:type_name -> csm.cluster.v1.SealedHashes
+	16, // 3: csm.cluster.v1.StartSession.factor:type_name -> csm.cluster.v1.FactorProof
+	1,  // 4: csm.cluster.v1.LoginService.AwaitRevocation:input_type -> csm.cluster.v1.AwaitRevocationRequest
+	2,  // 5: csm.cluster.v1.LoginService.AwaitRevocation:output_type -> csm.cluster.v1.AwaitRevocationResponse
+	5,  // [5:6] is the sub-list for method output_type
+	4,  // [4:5] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_login_proto_init() }
@@ -1932,7 +2047,7 @@ func file_cluster_v1_login_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_login_proto_rawDesc), len(file_cluster_v1_login_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   23,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

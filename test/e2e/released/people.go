@@ -56,6 +56,12 @@ func (s *System) LogInAsAda(ctx context.Context, now time.Time) error {
 	return s.postAs(ctx, "", "auth:verify", map[string]string{"mfaToken": login.MFAToken, "code": code}, &login)
 }
 
+// CheckPassword sends only the password of ada, so it uses up no code.
+func (s *System) CheckPassword(ctx context.Context) error {
+	_, err := s.sendPassword(ctx)
+	return err
+}
+
 func (s *System) sendPassword(ctx context.Context) (login loginResult, err error) {
 	password, err := os.ReadFile(filepath.Join(s.Dir, "password"))
 	if err != nil {

@@ -16,7 +16,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/tink-crypto/tink-go/v2/aead"
 	"github.com/tink-crypto/tink-go/v2/aead/aesgcm"
 	"github.com/tink-crypto/tink-go/v2/hybrid"
 	"github.com/tink-crypto/tink-go/v2/hybrid/hpke"
@@ -35,6 +34,8 @@ type Opened struct {
 	KEK []byte
 	// DEKs and Keys (of CAs) by name.
 	DEKs, Keys map[string][]byte
+	// Credentials holds the other sealed secrets by kind.
+	Credentials map[string][][]byte
 }
 
 // Open reads the data folder of a controller, which may run.
@@ -76,13 +77,11 @@ func Open(ctx context.Context, data, controller string, seal keyring.SealConfig)
 	if err != nil {
 		return o, err
 	}
+	if o.Credentials, err = openCredentials(ctx, db, data, deks); err != nil {
+		return o, err
+	}
 	return o, rows(ctx, db, `SELECT name, sealed FROM keys`, func(name string, sealed []byte) error {
-		end := 1 + int(sealed[0])
-		a, err := aead.New(deks[string(sealed[1:end])])
-		if err != nil {
-			return err
-		}
-		der, err := a.Decrypt(sealed[end:], []byte("csm key v1\x00"+name))
+		der, err := unseal(deks, "csm key v1\x00"+name, sealed)
 		if err != nil {
 			return err
 		}

@@ -58,6 +58,8 @@ func TestSecretsStaySecret(t *testing.T) {
 		return errors.Join(wrong...)
 	}))
 
+	w.createCredentials()
+	w.backup()
 	w.restore()
 	files, err := NewFinder(w.secrets).Files(w.Dir)
 	w.must(err)

@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -173,10 +174,13 @@ func (w *world) join(token string) {
 	password := w.random("store password of n1")
 	internode, err := port.Free()
 	w.must(err)
+	native, err := port.Free() // the controllers dial it once the cluster is connected
+	w.must(err)
 	w.write(filepath.Join(w.agent, "tls", ".keep"), "")
 	w.write(filepath.Join(w.agent, "join.token"), token+"\n")
 	w.write(filepath.Join(w.agent, "cassandra.yaml"),
 		fmt.Sprintf("cluster_name: ring\nendpoint_snitch: SimpleSnitch\nlisten_address: 127.0.0.1\nstorage_port: %d\nstart_native_transport: false\n"+
+			"native_transport_port: "+strconv.Itoa(native)+"\n"+
 			"server_encryption_options: {internode_encryption: all, require_client_auth: true, store_type: PKCS12, keystore: %[2]s/tls/keystore, keystore_password: %[3]s, truststore: %[2]s/tls/truststore, truststore_password: %[3]s}\n",
 			internode, w.agent, password))
 	w.write(filepath.Join(w.agent, "agent.yaml"),

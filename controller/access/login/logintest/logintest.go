@@ -16,8 +16,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/password"
 	"github.com/cassandra-security-manager/csm/controller/access/person"
+	"github.com/cassandra-security-manager/csm/controller/keys/erasure"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -39,13 +41,24 @@ type Fixture struct {
 // New returns a Fixture on an empty state.
 func New(t testing.TB) *Fixture {
 	t.Helper()
+	return On(t, statetest.New(t, Modules()...))
+}
+
+// Modules returns what the state of a Fixture needs.
+func Modules() []state.Module {
+	return []state.Module{keyring.Module(), erasure.Module(), person.Module(nil), login.Module(login.Hooks{})}
+}
+
+// On returns a Fixture on a state without a keyring.
+func On(t testing.TB, log *statetest.Log) *Fixture {
+	t.Helper()
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	log, logger := statetest.New(t, keyring.Module(), person.Module(nil), login.Module(login.Hooks{})), slog.New(slog.DiscardHandler)
+	logger := slog.New(slog.DiscardHandler)
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	must(err)
 	recovery, _, err := keyring.NewRecovery()

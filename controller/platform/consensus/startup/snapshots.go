@@ -87,6 +87,21 @@ func moveUnlisted(dataDir, dir string) (moved []string, err error) {
 	return moved, nil
 }
 
+// RemoveSnapshots deletes the given snapshots, and the damaged ones that PickSnapshot has moved away.
+func RemoveSnapshots(dataDir string, snapshots []*raft.SnapshotMeta) error {
+	folders := []string{filepath.Join(dataDir, "snapshots-bad")}
+	for _, s := range snapshots {
+		folders = append(folders, filepath.Join(dataDir, "snapshots", s.ID))
+	}
+
+	for _, folder := range folders {
+		if err := os.RemoveAll(folder); err != nil {
+			return fmt.Errorf("remove a snapshot: %w", err)
+		}
+	}
+	return nil
+}
+
 func moveAway(dataDir, path string) (string, error) {
 	bad := filepath.Join(dataDir, "snapshots-bad")
 	if err := os.MkdirAll(bad, 0o700); err != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/hashicorp/go-hclog"
@@ -19,7 +20,8 @@ import (
 // Log is raft's log and stable store in one folder.
 type Log struct {
 	*raftwal.WAL
-	meta *meta
+	meta  *meta
+	filer filer
 }
 
 var (
@@ -40,8 +42,9 @@ func Open(dir string, logger hclog.Logger) (*Log, error) {
 	if logger == nil {
 		logger = hclog.NewNullLogger()
 	}
+	f := filer{segment.NewFiler(dir, files{fs.New()}), new(atomic.Bool)}
 	w, err := raftwal.Open(dir, raftwal.WithCodec(codec{}), raftwal.WithMetaStore(m), raftwal.WithLogger(logger),
-		raftwal.WithSegmentFiler(filer{segment.NewFiler(dir, files{fs.New()})}))
+		raftwal.WithSegmentFiler(f))
 	if err != nil {
 		m.Close()
 		if f := blocked(err, dir); f != nil {
@@ -49,7 +52,7 @@ func Open(dir string, logger hclog.Logger) (*Log, error) {
 		}
 		return nil, fault.Wrap(err, fault.Internal, "raft-log-broken", "the raft log in %s cannot be opened", dir).Do(Remedy)
 	}
-	return &Log{WAL: w, meta: m}, nil
+	return &Log{WAL: w, meta: m, filer: f}, nil
 }
 
 // Remedy is the remedy for any damage that makes it unsafe for a controller to vote with its log.
@@ -72,16 +75,20 @@ func blocked(err error, dir string) *fault.Error {
 func (l *Log) Close() error { return errors.Join(l.WAL.Close(), l.meta.Close()) }
 
 // filer writes our codec's id into segment headers; see meta.CommitState.
-type filer struct{ types.SegmentFiler }
+type filer struct {
+	types.SegmentFiler
+	// endSegment is set until the tail has ended early.
+	endSegment *atomic.Bool
+}
 
 func (f filer) Create(i types.SegmentInfo) (types.SegmentWriter, error) {
 	i.Codec = CodecID
-	return f.SegmentFiler.Create(i)
+	return f.endable(f.SegmentFiler.Create(i))
 }
 
 func (f filer) RecoverTail(i types.SegmentInfo) (types.SegmentWriter, error) {
 	i.Codec = CodecID
-	return f.SegmentFiler.RecoverTail(i)
+	return f.endable(f.SegmentFiler.RecoverTail(i))
 }
 
 // Open can also read a segment that was sealed by a truncation. raft-wal 0.4.0 seals such a segment without writing its
