@@ -52,6 +52,14 @@ podSecurityContext:
   runAsGroup: 65532
   fsGroup: 65532
 
+# For a cloud workload identity, with which a seal reaches its KMS. The service account has the name of the Helm release.
+#   AWS:    the annotation eks.amazonaws.com/role-arn
+#   Google: the annotation iam.gke.io/gcp-service-account
+#   Azure:  the annotation azure.workload.identity/client-id, and the pod label azure.workload.identity/use: "true"
+serviceAccount:
+  annotations: {}
+podLabels: {}
+
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

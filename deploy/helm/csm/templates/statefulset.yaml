@@ -21,7 +21,7 @@ spec:
     matchLabels: {{- include "csm.labels" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "csm.labels" . | nindent 8 }}
+      labels: {{ merge (include "csm.labels" . | fromYaml) (.Values.podLabels | default dict) | toJson }}
       annotations: {{ merge (dict "checksum/config" (include "csm.config" . | sha256sum)) .Values.podAnnotations | toJson }}
     spec:
       serviceAccountName: {{ .Release.Name }}
