@@ -25,7 +25,16 @@ type HostName struct {
 	Dialled bool
 	// IsSeed is true if only the list of seeds has the name.
 	IsSeed bool
+	// IsSeedService is true if an operator moves the name between pods.
+	IsSeedService bool
 }
+
+// The seed providers that dial the entries of their parameter seeds. cass-operator and K8ssandra use the second, which takes all
+// addresses of a name.
+const (
+	simpleSeedProvider     = "SimpleSeedProvider"
+	kubernetesSeedProvider = "K8SeedProvider"
+)
 
 // hostNames follows addresses, whose results it needs.
 func (r *reader) hostNames(top *snakeyaml.Mapping) {
@@ -41,13 +50,23 @@ func (r *reader) hostNames(top *snakeyaml.Mapping) {
 		i.addHostName(hostOf(top, "broadcast_rpc_address", "", ""), i.BroadcastRPC, false)
 	}
 
-	i.Seeds = seedsOf(top)
+	i.addSeeds(top)
+}
+
+func (i *Instance) addSeeds(top *snakeyaml.Mapping) {
+	class, options, _ := top.Class("seed_provider")
+	provider := lastPart(class)
+	if provider != simpleSeedProvider && provider != kubernetesSeedProvider {
+		i.UnknownSeedProvider = class
+	}
+
+	i.Seeds = seedsOf(options)
 	for _, seed := range i.Seeds {
 		name := nameOf(seed)
 		if known := i.hostName(name); known != nil {
 			known.Dialled = true
 		} else if name != "" {
-			i.HostNames = append(i.HostNames, HostName{Name: name, Dialled: true, IsSeed: true})
+			i.HostNames = append(i.HostNames, HostName{Name: name, Dialled: true, IsSeed: true, IsSeedService: provider == kubernetesSeedProvider})
 		}
 	}
 }
@@ -90,11 +109,10 @@ func (i *Instance) hostName(name string) *HostName {
 	return &i.HostNames[at]
 }
 
-// seedsOf returns the entries of SimpleSeedProvider without their ports. Other providers have their own sources.
-func seedsOf(top *snakeyaml.Mapping) (hosts []string) {
-	class, options, _ := top.Class("seed_provider")
-	parameters := options.Get("parameters")
-	if lastPart(class) != "SimpleSeedProvider" || parameters == nil {
+// seedsOf returns the entries of a provider's parameter seeds, without their ports.
+func seedsOf(provider *snakeyaml.Mapping) (hosts []string) {
+	parameters := provider.Get("parameters")
+	if parameters == nil {
 		return nil
 	}
 	if parameters.Kind == yaml.SequenceNode && len(parameters.Content) > 0 {
@@ -113,7 +131,7 @@ func seedsOf(top *snakeyaml.Mapping) (hosts []string) {
 
 // IsSeed reports whether the node is in its own list of seeds. The caller must have resolved their names.
 func (i *Instance) IsSeed() bool {
-	return slices.ContainsFunc(i.Seeds, func(seed string) bool {
+	return i.UnknownSeedProvider == "" && slices.ContainsFunc(i.Seeds, func(seed string) bool {
 		if known := i.hostName(nameOf(seed)); known != nil {
 			return slices.Contains(known.Addresses, i.Broadcast)
 		}

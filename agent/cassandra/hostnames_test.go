@@ -42,7 +42,7 @@ func TestWhichHostNamesCassandraDials(t *testing.T) {
 		"listen_address: db7\nbroadcast_address: 10.1.0.7\n":          {"db7": false},
 		"listen_address: db7\nbroadcast_address: public7\n":           {"db7": false, "public7": true},
 		"listen_address: 10.0.0.7\nrpc_address: cql7\n":               {"cql7": false},
-		"listen_address: 10.0.0.7\n" + seeds("io.Other", "seed1"):     {},
+		"listen_address: 10.0.0.7\n" + seeds("io.Other", "seed1"):     {"seed1": true},
 		"listen_address: 10.0.0.7\n" + seeds(simple, "[::1]:7, ::2,"): {},
 
 		"listen_address: db7\nrpc_address: 0.0.0.0\nbroadcast_rpc_address: cql7\n":               {"db7": true, "cql7": false},
@@ -54,6 +54,23 @@ func TestWhichHostNamesCassandraDials(t *testing.T) {
 		}
 		if !maps.Equal(got, want) {
 			t.Errorf("%q: got %v, want %v", yaml, got, want)
+		}
+	}
+}
+
+func TestWhatIsKnownOfEachSeedProvider(t *testing.T) {
+	for class, want := range map[string]struct{ isService, isUnknown bool }{
+		"org.apache.cassandra.locator.SimpleSeedProvider": {},
+		"org.apache.cassandra.locator.K8SeedProvider":     {isService: true},
+		"com.example.CloudSeeds":                          {isUnknown: true},
+	} {
+		inst := parseWithNames(t, "listen_address: 10.0.0.7\n"+seeds(class, "prod-seed-service"))
+
+		if got := inst.HostNames[0].IsSeedService; got != want.isService {
+			t.Errorf("%s dials a Service: got %t, want %t", class, got, want.isService)
+		}
+		if got := inst.UnknownSeedProvider == class; got != want.isUnknown {
+			t.Errorf("%s is unknown: got %t, want %t", class, got, want.isUnknown)
 		}
 	}
 }

@@ -78,6 +78,8 @@ type Instance struct {
 	HostNames []HostName
 	// Seeds are the entries of seed_provider, without their ports.
 	Seeds []string
+	// UnknownSeedProvider is the class of seed_provider, if it may have other seeds than those.
+	UnknownSeedProvider string
 	// HintsDir is the folder of the hints; empty if unknown.
 	HintsDir string
 	// StoragePort and NativePort are TCP ports, 7000 and 9042 by default.

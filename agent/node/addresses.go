@@ -1,6 +1,7 @@
 package node
 
 import (
+	"crypto/x509"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,10 +12,27 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// leafAddresses caches the addresses in a store's certificate, because opening a keystore is slow.
-type leafAddresses struct {
-	leaf string
-	ips  []string
+// cachedLeaf holds a store's certificate, because opening a keystore is slow.
+type cachedLeaf struct {
+	sum  string
+	leaf *x509.Certificate
+}
+
+// leafOf returns nil if the store has no certificate that can be read. The store's facts report that.
+func (n *Node) leafOf(s *cassandra.Store) *x509.Certificate {
+	sum := string(n.factsOf(s.Name).GetLeafSha256())
+	if sum == "" {
+		return nil
+	}
+
+	if n.certified[s.Name].sum != sum {
+		c, err := install.Certificate(s)
+		if err != nil || c.Leaf == nil {
+			return nil
+		}
+		n.certified[s.Name] = cachedLeaf{sum, c.Leaf}
+	}
+	return n.certified[s.Name].leaf
 }
 
 // uncertifiedAddresses returns the addresses that the node has taken since CSM issued the certificate of a store.
@@ -28,17 +46,13 @@ func (n *Node) uncertifiedAddresses(s *cassandra.Store) []string {
 		return nil
 	}
 
-	if n.certified[s.Name].leaf != string(facts.LeafSha256) {
-		c, err := install.Certificate(s)
-		if err != nil || c.Leaf == nil {
-			return nil // the store's facts report it
-		}
-		n.certified[s.Name] = leafAddresses{string(facts.LeafSha256), certificate.OfCertificate(c.Leaf).IPStrings()}
+	leaf := n.leafOf(s)
+	if leaf == nil {
+		return nil
 	}
 
-	return slices.DeleteFunc(slices.Clone(facts.GetRequired().GetIps()), func(ip string) bool {
-		return slices.Contains(n.certified[s.Name].ips, ip)
-	})
+	certified := certificate.OfCertificate(leaf).IPStrings()
+	return slices.DeleteFunc(slices.Clone(facts.GetRequired().GetIps()), func(ip string) bool { return slices.Contains(certified, ip) })
 }
 
 // addressFindings says who refuses a store whose certificate lacks addresses. Peers that do so keep the node down, so that pages.

@@ -35,11 +35,12 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 	f.Keystore, f.Truststore = inst.OrdinaryFiles()
 	f.Overrides, f.OwnAuditRetention = runner.Overrides(), new(inst.AuditOptions.OtherRetention)
 	f.StartSeconds = n.migration.startOf(inst.Process)
+	leaf := n.leafForSeedServices(inst)
 	n.mu.Lock()
 	f.Listeners = n.listenerFacts(inst)
 	f.InternodeGroup, f.CqlGroup = n.observed.Groups()
 	f.JmxClients = slices.Sorted(maps.Keys(n.jmxClients))
-	f.HostNames = hostNameFacts(n.checks.reverse.addTo(inst))
+	f.HostNames = hostNameFacts(n.checks.reverse.addTo(inst), inst.UnknownSeedProvider, leaf)
 	if inst.Datacenter == "" { // otherwise the controllers count, and no change of the ring costs a report of each node
 		f.DatacenterMembers = uint32(n.checks.membersHere)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -26,6 +27,7 @@ const (
 
 	// The bounds of agentv1.HostNameFacts.
 	maxHostNames, maxHostAddresses, maxHostNameBytes, maxHostNamesBytes = 64, 4, 253, 2000
+	maxSeedProviderBytes                                                = 128
 )
 
 const nameNotCertified = "name-not-certified"
@@ -85,10 +87,24 @@ func lookUpSeed(ctx context.Context, family string, h *cassandra.HostName) {
 	h.Addresses = found[:min(len(found), maxHostAddresses)]
 }
 
-func hostNameFacts(names []cassandra.HostName) *agentv1.HostNameFacts {
-	f := &agentv1.HostNameFacts{}
+func dialsSeedService(inst *cassandra.Instance) bool {
+	return slices.ContainsFunc(inst.HostNames, func(h cassandra.HostName) bool { return h.IsSeedService })
+}
+
+// leafForSeedServices returns the certificate of the internode port, or nil if there is none or no Service of seeds leads to it.
+func (n *Node) leafForSeedServices(inst *cassandra.Instance) *x509.Certificate {
+	if !dialsSeedService(inst) || len(inst.Stores) == 0 {
+		return nil
+	}
+	return n.leafOf(storeFor(inst, agentv1.PortKind_PORT_KIND_INTERNODE))
+}
+
+// hostNameFacts compares the Services of seeds with leaf, unless that is nil.
+func hostNameFacts(names []cassandra.HostName, unknownProvider string, leaf *x509.Certificate) *agentv1.HostNameFacts {
+	f := &agentv1.HostNameFacts{UnknownSeedProvider: clip.Bytes(unknownProvider, maxSeedProviderBytes)}
 	for _, h := range names {
-		reported := &agentv1.HostName{Name: h.Name, Dialled: h.Dialled}
+		reported := &agentv1.HostName{Name: h.Name, Dialled: h.Dialled, SeedService: h.IsSeedService,
+			Uncertified: h.IsSeedService && leaf != nil && !cassandra.Certifies(leaf, h.Name)}
 		for _, address := range h.Addresses {
 			reported.Addresses = append(reported.Addresses, address.String())
 		}
@@ -160,6 +176,11 @@ func hostNameFindings(inst *cassandra.Instance, r selfcheck.Report) []cassandra.
 	if failure == "" || !inst.Internode.Enabled {
 		return nil
 	}
+
+	remedy := "run `csm cluster keep-names`"
+	if dialsSeedService(inst) {
+		remedy = "add that name to the services of the pod rule, and run `csm node renew` for each pod"
+	}
 	return []cassandra.Finding{{Code: nameNotCertified, Severity: cassandra.Error,
-		Message: failure + ", so links, repairs or TRUNCATE fail", Remedy: "run `csm cluster keep-names`"}}
+		Message: failure + ", so links, repairs or TRUNCATE fail", Remedy: remedy}}
 }

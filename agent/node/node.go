@@ -132,10 +132,10 @@ type Node struct {
 	instJVM    *cassandra.JVM // the description that inst was read with
 	presence   cassandra.Presence
 	stores     []*agentv1.StoreFacts
-	passwords  []*agentv1.Finding       // stores whose password change is not finished
-	births     map[string]time.Time     // hex leaf -> notBefore
-	certified  map[string]leafAddresses // by store
-	outcomes   uint32                   // moves reported since the start
+	passwords  []*agentv1.Finding    // stores whose password change is not finished
+	births     map[string]time.Time  // hex leaf -> notBefore
+	certified  map[string]cachedLeaf // by store
+	outcomes   uint32                // moves reported since the start
 	attempts   map[string]*decide.Attempt
 	unanswered unansweredClaims
 	trace      moveTrace // of the current action
@@ -234,7 +234,7 @@ func Open(o Options) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{o: o, folder: f, log: o.Logger.With("instance", o.Instance.StateName()), wake: make(chan struct{}, 1),
-		tasks: make(chan *agentv1.ProofTask, 32), certified: map[string]leafAddresses{},
+		tasks: make(chan *agentv1.ProofTask, 32), certified: map[string]cachedLeaf{},
 		births: map[string]time.Time{}, attempts: map[string]*decide.Attempt{}, unanswered: unansweredClaims{},
 		failures: map[string]int{}, rest: map[string]time.Time{}, actions: map[string]decide.Action{},
 		stamps: map[string]string{}, waiting: map[string]chan *agentv1.Proof{}, early: map[string]*agentv1.Proof{},

@@ -10,7 +10,8 @@ spec:
     serviceAccount: cassandra
     podPrefix: prod-
     networks: [10.244.0.0/16]
-    services: [prod-dc1-service]
+    # Clients dial the first, and new pods the second.
+    services: [prod-dc1-service, prod-seed-service]
 ---
 # The management API accepts every certificate of its CA, so that CA must sign nothing else.
 apiVersion: cassandra-security-manager.github.io/v1alpha1

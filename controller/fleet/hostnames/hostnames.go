@@ -40,12 +40,16 @@ type Missing struct {
 
 	// isUseless is true if the operator cannot overrule the refusal by setting the name.
 	isUseless bool
+	// remedy is set for the name of a Service of seeds.
+	remedy string
 }
 
 // A use holds the nodes that a name leads to, by their index.
 type use struct {
 	nodes   []int
 	dialled bool
+	// isSeedService is true if each pod needs the name, because any can become a seed.
+	isSeedService bool
 }
 
 // Find returns the missing names, sorted by name. It is pure.
@@ -60,7 +64,15 @@ func Find(nodes []Node) (out []Missing) {
 
 	for _, name := range slices.Sorted(maps.Keys(uses)) {
 		u := uses[name]
+		if u.isSeedService {
+			out = append(out, podsWithout(nodes, name)...)
+		}
+
 		for _, i := range u.nodes {
+			if u.isSeedService && nodes[i].isPod() {
+				continue
+			}
+
 			m := Missing{Node: nodes[i], Name: name, Dialled: u.dialled, Refusal: whyUnverifiable(name)}
 			if m.Refusal == "" && slices.Contains(nodes[i].Names.DNS, name) {
 				continue
@@ -76,6 +88,31 @@ func Find(nodes []Node) (out []Missing) {
 			}
 			out = append(out, m)
 		}
+	}
+	return out
+}
+
+func (n Node) isPod() bool { return n.Instance.GetMigration().GetDoors().GetFollowsManifest() }
+
+// podsWithout returns the pods that lack the name of a Service of seeds. Only their rule can give it to them, and to later pods.
+func podsWithout(nodes []Node, service string) (out []Missing) {
+	isUncertified := func(h *agentv1.HostName) bool { return h.Name == service && h.Uncertified }
+
+	for _, n := range nodes {
+		m, id := Missing{Node: n, Name: service, Dialled: true}, resource.Last(n.Name)
+		switch {
+		case !n.isPod():
+			continue
+		case !slices.Contains(n.Names.DNS, service):
+			m.Refusal = "new pods dial the seeds as " + service + ", which is not a name of " + id
+			m.remedy = "add it to the services of the pod rule: in csm.yaml, or with `csm cluster pod-rule set --service`"
+		case slices.ContainsFunc(n.Reported().GetNames(), isUncertified):
+			m.Refusal = "new pods dial the seeds as " + service + ", which the present certificate of " + id + " lacks"
+			m.remedy = "run `csm node renew " + resource.Short(n.Name) + " --wait`"
+		default:
+			continue
+		}
+		out = append(out, m)
 	}
 	return out
 }
@@ -97,7 +134,7 @@ func findUses(nodes []Node) map[string]use {
 				}
 
 				u := uses[h.Name]
-				u.dialled = u.dialled || h.Dialled
+				u.dialled, u.isSeedService = u.dialled || h.Dialled, u.isSeedService || h.SeedService
 				if isNode && !slices.Contains(u.nodes, owner) {
 					u.nodes = append(u.nodes, owner)
 				}
@@ -125,6 +162,9 @@ func whyUnverifiable(name string) string {
 // Remedy says what to do about a refused name.
 func (m Missing) Remedy() string {
 	const useAddress = "write an address in its place into cassandra.yaml, and restart Cassandra"
+	if m.remedy != "" {
+		return m.remedy
+	}
 	if m.isUseless {
 		return useAddress
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
@@ -71,6 +72,37 @@ func TestANodeGetsOnlyItsOwnNames(t *testing.T) {
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s at %v: got %q, want %q", c.name, c.addresses, got, c.want)
+		}
+	}
+}
+
+func TestEachPodNeedsTheNameOfASeedService(t *testing.T) {
+	const service = "prod-seed-service"
+
+	for name, c := range map[string]struct {
+		leadsTo              []string
+		isNamed, uncertified bool
+		want                 string
+	}{
+		"only the other pod is a seed": {leadsTo: []string{"10.0.0.1"}, want: "services of the pod rule"},
+		"the seed has been replaced":   {leadsTo: []string{"10.0.0.9"}, want: "services of the pod rule"},
+		"the certificate is older":     {leadsTo: []string{"10.0.0.1"}, isNamed: true, uncertified: true, want: "certificate of n2 lacks; run `csm node renew"},
+		"certified":                    {leadsTo: []string{"10.0.0.1", "10.0.0.2"}, isNamed: true},
+		"a Service without seeds":      {uncertified: true},
+	} {
+		nodes := twoNodes(service)
+		for i := range nodes {
+			dialled := &agentv1.HostName{Name: service, Addresses: c.leadsTo, Dialled: true, SeedService: true, Uncertified: c.uncertified && i == 1}
+			nodes[i].Instance.Migration = &agentv1.MigrationFacts{Doors: &agentv1.DoorFacts{FollowsManifest: true,
+				HostNames: &agentv1.HostNameFacts{Names: []*agentv1.HostName{dialled}}}}
+			if i == 0 || c.isNamed {
+				nodes[i].Names.DNS = []string{service}
+			}
+		}
+
+		got := hostnames.WhyOtherName(nodes, hostnames.Find(nodes), true)
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: got the obstacle %q, want %q", name, got, c.want)
 		}
 	}
 }

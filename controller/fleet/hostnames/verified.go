@@ -41,6 +41,9 @@ func WhyOtherName(nodes []Node, missing []Missing, isVouched bool) string {
 			return "the agent of " + id + " is too old to report the host names in cassandra.yaml; upgrade it"
 		case reported.Truncated:
 			return "cassandra.yaml of " + id + " has more host names than its agent reports; give --add endpoints to let the agents try them"
+		case reported.UnknownSeedProvider != "":
+			return "CSM does not know which names the seed provider " + reported.UnknownSeedProvider + " of " + id +
+				" dials; if it gives only addresses, or the certificates have those names, give --add endpoints"
 		}
 	}
 

@@ -958,9 +958,11 @@ type HostNameFacts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Names []*HostName            `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
 	// Some names did not fit.
-	Truncated     bool `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Truncated bool `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	// The class of seed_provider, if the agent does not know which names it dials.
+	UnknownSeedProvider string `protobuf:"bytes,3,opt,name=unknown_seed_provider,json=unknownSeedProvider,proto3" json:"unknown_seed_provider,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *HostNameFacts) Reset() {
@@ -1007,6 +1009,13 @@ func (x *HostNameFacts) GetTruncated() bool {
 	return false
 }
 
+func (x *HostNameFacts) GetUnknownSeedProvider() string {
+	if x != nil {
+		return x.UnknownSeedProvider
+	}
+	return ""
+}
+
 // HostName is one such name.
 type HostName struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1015,7 +1024,11 @@ type HostName struct {
 	// What the node resolves it to; empty if it does not resolve.
 	Addresses []string `protobuf:"bytes,2,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	// Cassandra opens internode links to this name. With require_endpoint_verification, the certificate there must have it.
-	Dialled       bool `protobuf:"varint,3,opt,name=dialled,proto3" json:"dialled,omitempty"`
+	Dialled bool `protobuf:"varint,3,opt,name=dialled,proto3" json:"dialled,omitempty"`
+	// The name is a Kubernetes Service of seeds. Its operator moves it between pods.
+	SeedService bool `protobuf:"varint,4,opt,name=seed_service,json=seedService,proto3" json:"seed_service,omitempty"`
+	// Only for a seed_service: the node's internode port has a certificate, which lacks the name.
+	Uncertified   bool `protobuf:"varint,5,opt,name=uncertified,proto3" json:"uncertified,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1067,6 +1080,20 @@ func (x *HostName) GetAddresses() []string {
 func (x *HostName) GetDialled() bool {
 	if x != nil {
 		return x.Dialled
+	}
+	return false
+}
+
+func (x *HostName) GetSeedService() bool {
+	if x != nil {
+		return x.SeedService
+	}
+	return false
+}
+
+func (x *HostName) GetUncertified() bool {
+	if x != nil {
+		return x.Uncertified
 	}
 	return false
 }
@@ -1744,14 +1771,17 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\aservice\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b R\aservice\x12\x1e\n" +
 	"\x06access\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x06access\x12\x1f\n" +
 	"\x06detail\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x06detail\x12\x1a\n" +
-	"\x04file\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x04file\"c\n" +
+	"\x04file\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x04file\"\xa0\x01\n" +
 	"\rHostNameFacts\x124\n" +
 	"\x05names\x18\x01 \x03(\v2\x16.csm.agent.v1.HostNameB\x06\xea\xe0\x18\x02\x10@R\x05names\x12\x1c\n" +
-	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"i\n" +
+	"\ttruncated\x18\x02 \x01(\bR\ttruncated\x12;\n" +
+	"\x15unknown_seed_provider\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x13unknownSeedProvider\"\xae\x01\n" +
 	"\bHostName\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12&\n" +
 	"\taddresses\x18\x02 \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x04R\taddresses\x12\x18\n" +
-	"\adialled\x18\x03 \x01(\bR\adialled\"_\n" +
+	"\adialled\x18\x03 \x01(\bR\adialled\x12!\n" +
+	"\fseed_service\x18\x04 \x01(\bR\vseedService\x12 \n" +
+	"\vuncertified\x18\x05 \x01(\bR\vuncertified\"_\n" +
 	"\x04Door\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\x04name\x12\x16\n" +
 	"\x06closed\x18\x02 \x01(\bR\x06closed\x12#\n" +
