@@ -78,8 +78,12 @@ func (r *run) awaitPods(f facts) []Reason {
 			return patch.refreshInWindow(waits)
 		}
 	}
-	return r.refreshHealth(f, []Reason{{Code: applyPatch, NeedsPerson: true, Message: "the pods are ready for the patch " + file,
-		Remedy: "apply it to the resource of each data centre, once every pod has the previous patch; `csm migration plan --manifest FILE --out-dir DIR` writes it"}})
+	return r.refreshHealth(f, []Reason{askForPatch(file)})
+}
+
+func askForPatch(file string) Reason {
+	return Reason{Code: applyPatch, NeedsPerson: true, Message: "the pods are ready for the patch " + file,
+		Remedy: "apply it to the resource of each data centre; `csm migration plan --manifest FILE --out-dir DIR` writes it"}
 }
 
 // gotPatch reports whether a pod has the change of the current pass.

@@ -202,6 +202,49 @@ func TestARollbackFollowsPodsThatWentOnWithAnEarlierPatch(t *testing.T) {
 	r.until("ready for the patch undo-3.yaml")
 }
 
+func TestARollbackWithinAPassAsksForItsPatch(t *testing.T) {
+	for name, c := range map[string]struct {
+		size, patched int
+		isDown        bool
+	}{
+		"the first pod runs":         {size: 3, patched: 1},
+		"the first pod fails":        {size: 3, patched: 1, isDown: true},
+		"the last of the pods fails": {size: 3, patched: 3, isDown: true},
+		"the last of two fails":      {size: 2, patched: 2, isDown: true},
+		"the only pod fails":         {size: 1, patched: 1, isDown: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRing(t, c.size, plaintext)
+			r.makePods(r.nodes...)
+			r.start()
+			pods, last := r.nodes[:c.patched], r.nodes[c.patched-1]
+			r.patch("pass-1.yaml", plaintext.After(tlschange.Accept, false), pods[:c.patched-1]...)
+
+			last.file, last.down = plaintext.After(tlschange.Accept, false), c.isDown
+			if !c.isDown {
+				last.running = last.file
+			}
+			r.turn()
+
+			r.must(r.set(migration.Back, nil, nil))
+			r.stuckAt("ready for the patch undo-1.yaml", "")
+			if got := r.waitsFor("pod-holds-racks"); got != c.isDown {
+				t.Fatalf("advice to force a rack: got %t, want %t", got, c.isDown)
+			}
+			if c.isDown {
+				r.until("set forceUpgradeRacks: [" + last.Instance.Rack + "]")
+			}
+
+			last.file, last.down = plaintext, true
+			r.stuckAt("waiting for Kubernetes to restart", "")
+			for _, n := range pods {
+				n.file, n.running, n.down = plaintext, plaintext, false
+			}
+			r.until(migration.RolledBack)
+		})
+	}
+}
+
 func TestARingOfHostsAndPodsHasTwoQuietPeriods(t *testing.T) {
 	r := toWatch(t, stock.After(tlschange.Encrypt, false), "aabb", time.Minute)
 	pods := r.nodes[2:]

@@ -177,8 +177,11 @@ func (r *run) describeProgress(ctx context.Context, q state.Querier, now time.Ti
 
 	waits := r.advance(f)
 	v.Estimate = r.estimate(f, waits)
-	v.Awaits = append(v.Awaits, rollout.Worded(r.Spec.Cluster, r.explainEarlyPatch(f, waits))...)
-	return cmp.Or(err, *f.clientsErr)
+
+	newPods, podsErr := r.readNewPods(ctx, q)
+	waits = r.explainEarlyPatch(f, r.explainUndo(f, waits, newPods))
+	v.Awaits = append(v.Awaits, rollout.Worded(r.Spec.Cluster, waits)...)
+	return cmp.Or(err, podsErr, *f.clientsErr)
 }
 
 func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {
