@@ -60,14 +60,16 @@ func TestSecuringPodsWritesAPatchForEachPassFromTheManifest(t *testing.T) {
 	u.prints(0, "protection export prod --out-dir "+dir+" --manifest "+writeManifest(t, withAgent))
 
 	for name, wants := range map[string][]string{
-		"pass-1.yaml":         {"internode_encryption: none", "optional: true", "/tls/csm-peers.node-keystore.p12", "authenticator: AllowAll"},
-		"pass-2.yaml":         {"internode_encryption: all", "optional: true"},
-		"pass-3.yaml":         {"authenticator: PasswordAuthenticator", "-Dmine=1", "X25519MLKEM768", "roll_cycle: DAILY", "audit_logs_dir"},
-		"undo-3.yaml":         {"internode_encryption: all", "authenticator: AllowAll", "- -Dmine=1\n"},
-		"undo-1.yaml":         {"internode_encryption: none", "enabled: false"},
-		"secured.yaml":        {"authorizer: CassandraAuthorizer", "-Dcsm.jmx=on", "/tls/csm-peers."},
-		"manifest.yaml":       {"kind: ConfigMap", "name: csm-agent", "X25519MLKEM768"},
-		"management-api.yaml": {"serverSecretName: management-api"},
+		"pass-1.yaml":              {"internode_encryption: none", "optional: true", "/tls/csm-peers.node-keystore.p12", "authenticator: AllowAll"},
+		"pass-2.yaml":              {"internode_encryption: all", "optional: true"},
+		"pass-3.yaml":              {"authenticator: PasswordAuthenticator", "-Dmine=1", "X25519MLKEM768", "roll_cycle: DAILY", "audit_logs_dir"},
+		"undo-3.yaml":              {"internode_encryption: all", "authenticator: AllowAll", "- -Dmine=1\n"},
+		"undo-1.yaml":              {"internode_encryption: none", "enabled: false"},
+		"secured.yaml":             {"authorizer: CassandraAuthorizer", "-Dcsm.jmx=on", "/tls/csm-peers."},
+		"manifest.yaml":            {"kind: ConfigMap", "name: csm-agent", "X25519MLKEM768"},
+		"management-api.yaml":      {"serverSecretName: management-api"},
+		"undo-management-api.yaml": {"manual: null", "insecure: {}"},
+		"management-api.sh":        {"kubectl -n db patch cassandradatacenter dc1"},
 	} {
 		got, _ := os.ReadFile(filepath.Join(dir, name)) // a missing file has nothing
 		for _, want := range wants {
@@ -87,6 +89,21 @@ func TestANewRingsManifestHasEveryProtection(t *testing.T) {
 
 	u.prints(0, "cluster add-agent prod --image agent:1 --new --manifest "+file, "csm-peers.", "X25519MLKEM768", "managementApiAuth")
 	u.omits("cluster add-agent prod --image agent:1 --manifest "+file, "encryption_options")
+}
+
+func TestEachCommandWithAManifestNamesItsClients(t *testing.T) {
+	t.Parallel()
+	const withMedusa = "{kind: K8ssandraCluster, metadata: {name: prod}, spec: {medusa: {}, cassandra: {datacenters: [{metadata: {name: dc1}}]}}}"
+	const warning = "warning: Medusa's backups will fail"
+	u, file := newUser(t), writeManifest(t, withMedusa)
+	joinPlainPods(u)
+
+	u.prints(0, "cluster add-agent prod --image agent:1 --new --manifest "+file, warning)
+
+	withAgent := writeManifest(t, u.prints(0, "cluster add-agent prod --image agent:1 --manifest "+file))
+	for _, command := range []string{"cluster secure prod --dry-run", "migration plan -c prod", "protection export prod"} {
+		u.prints(0, command+" --out-dir "+t.TempDir()+" --manifest "+withAgent, warning)
+	}
 }
 
 func TestAddAgentWarnsOfPodsThatCannotJoin(t *testing.T) {

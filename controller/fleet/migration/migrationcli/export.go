@@ -104,6 +104,7 @@ func (d *destination) writeSecured(s *cli.Session, cluster string) (json.RawMess
 		return nil, err
 	}
 
+	d.warnOfManifest(s)
 	d.sayNextStep(s, resource.Last(cluster), settings)
 	return raw, nil
 }

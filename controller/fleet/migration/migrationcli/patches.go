@@ -17,8 +17,10 @@ import (
 
 // The files beside the patches of the passes.
 const (
-	finalManifest   = "manifest.yaml"
-	managementPatch = "management-api.yaml"
+	finalManifest    = "manifest.yaml"
+	managementPatch  = "management-api.yaml"
+	managementUndo   = "undo-management-api.yaml"
+	managementScript = "management-api.sh"
 )
 
 // patchWriter writes the patches for the resource of one manifest.
@@ -51,6 +53,16 @@ func (d *destination) readManifest(s *cli.Session) error {
 			Do("apply what `csm cluster add-agent` prints, and name that manifest")
 	}
 	return nil
+}
+
+// warnOfManifest names what the patches would cut off, and what would disturb them.
+func (d *destination) warnOfManifest(s *cli.Session) {
+	if d.manifest == nil {
+		return
+	}
+	for _, warning := range append(d.manifest.ClientWarnings(), d.manifest.RestartWarnings()...) {
+		s.Say("warning: %s", warning)
+	}
 }
 
 func (d *destination) patchWriter(s *cli.Session, cluster string) (patchWriter, error) {
@@ -205,9 +217,17 @@ func (w patchWriter) writeManagementAPI() error {
 	if err := w.write(managementPatch, patch); err != nil {
 		return err
 	}
+	if err := w.write(managementUndo, w.manifest.OpenManagementAPI()); err != nil {
+		return err
+	}
 
-	w.Say("warning: the management API stays open. %s closes it, but the data centre must be stopped for that "+
-		"(docs/guides/kubernetes.md#close-the-management-api)", managementPatch)
+	script := filepath.Join(w.dir, managementScript)
+	if err := writeOwnFile(script, header+".\n"+w.manifest.ManagementScript(cli.ShellWords), 0o600); err != nil {
+		return err
+	}
+
+	w.Say("warning: the management API stays open. Afterwards `%s` closes it, but stops the data centre for that "+
+		"(docs/guides/kubernetes.md#close-the-management-api)", cli.ShellWords("sh", script))
 	return nil
 }
 
@@ -253,8 +273,15 @@ func (d *destination) advise(m api.Migration) api.Migration {
 	}
 
 	file := filepath.Join(d.dir, podconfig.PatchFile(m.Passes[running].Number, m.Back))
+	command := cli.ShellWords(d.manifest.PatchCommand(file)...)
+
+	// The operator never finishes a patch that has broken a pod, and pass 0 and the way back must mend that.
+	if wait := d.manifest.WaitCommand(); wait != nil && !m.Back && m.Passes[running].Number > 0 {
+		command = cli.ShellWords(wait...) + " && " + command
+	}
+
 	m.Awaits = slices.Clone(m.Awaits)
-	m.Awaits[waiting].Message = "the pods are ready; run `" + cli.ShellWords(d.manifest.PatchCommand(file)...) + "`"
+	m.Awaits[waiting].Message = "the pods are ready; run `" + command + "`"
 	m.Awaits[waiting].Remedy = "run it in another terminal, and likewise for each other data centre"
 	return m
 }

@@ -110,6 +110,7 @@ func planCommand(a *cli.App) *cobra.Command {
 		if err := s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, startLine(r, p))}); err != nil {
 			return err
 		}
+		out.warnOfManifest(s)
 		if r.VerifyEndpoints {
 			s.Say("warning: with --verify-endpoints, a node that gets a new address cannot join its ring until you run `csm cluster keep-names %s`",
 				resource.Last(p.Cluster))

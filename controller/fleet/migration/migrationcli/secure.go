@@ -182,6 +182,7 @@ func (x *securing) resumeOrStart() (err error) {
 			return err
 		}
 	}
+	x.out.warnOfManifest(x.Session)
 	if len(p.Blockers) > 0 && p.Blockers[0].Code == "migration-runs" {
 		p.Blockers[0].Remedy = "another command has just begun it; run this command again to follow it"
 	}
@@ -251,6 +252,7 @@ func (x *securing) resume() error {
 		if err := x.out.writePasses(x.Session, p); err != nil {
 			return err
 		}
+		x.out.warnOfManifest(x.Session)
 	}
 	if x.DryRun {
 		return show(x.Session, x.m, x.raw, "")

@@ -180,11 +180,31 @@ func (m *Manifest) k8ssandraOwner() string {
 
 // PatchCommand returns the words of the command that applies a file with a patch.
 func (m *Manifest) PatchCommand(file string) []string {
-	words := []string{"kubectl"}
-	if m.Namespace != "" {
-		words = append(words, "-n", m.Namespace)
+	return append(m.patchWords(), "--type", "merge", "--patch-file", file)
+}
+
+func (m *Manifest) patchWords() []string {
+	return append(kubectl("", m.Namespace), "patch", strings.ToLower(m.Kind), m.Name)
+}
+
+// WaitCommand returns the words of the command that waits until cass-operator has finished a patch, or nil for K8ssandra.
+// The operator begins a new patch with the first rack, and so would skip the last rack's minReadySeconds.
+func (m *Manifest) WaitCommand() []string {
+	if m.Kind != datacenterKind {
+		return nil
 	}
-	return append(words, "patch", strings.ToLower(m.Kind), m.Name, "--type", "merge", "--patch-file", file)
+	return append(kubectl("", m.Namespace), "wait", "--for=condition=Updating=false", "cassandradatacenter/"+m.Name, "--timeout", "10m")
+}
+
+func kubectl(context, namespace string) []string {
+	words := []string{"kubectl"}
+	if context != "" {
+		words = append(words, "--context", context)
+	}
+	if namespace != "" {
+		words = append(words, "-n", namespace)
+	}
+	return words
 }
 
 // With returns a copy whose resource is patched as Kubernetes would patch it.

@@ -64,6 +64,14 @@ func AddAgent(a *cli.App) *cobra.Command {
 			}
 		}
 
+		warnings := m.RestartWarnings()
+		if isNew {
+			warnings = m.ClientWarnings()
+		}
+		for _, warning := range warnings {
+			s.Say("warning: %s", warning)
+		}
+
 		warnOfJoins(s, cluster, m)
 		return printManifest(s, m)
 	})
