@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	cassandra "github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
 )
 
@@ -45,9 +46,13 @@ func readGuide(t *testing.T) manual.Page {
 	return manual.Read(t, "guides/kubernetes.md") + manual.Read(t, "reference/kubernetes.md")
 }
 
-func startCluster(t *testing.T) *cluster {
-	tools := thirdparty.Conda(t, "kubernetes-server=1.34.3", "kubernetes-node=1.34.3", "kubernetes-client=1.34.3", "etcd",
+func kubernetesTools(t *testing.T) string {
+	return thirdparty.Conda(t, "kubernetes-server=1.34.3", "kubernetes-node=1.34.3", "kubernetes-client=1.34.3", "etcd",
 		"kubernetes-helm=4.2.0", "jq")
+}
+
+func startCluster(t *testing.T) *cluster {
+	tools := kubernetesTools(t)
 	// Installing these packages would start a containerd on the machine.
 	runtime := thirdparty.Folder(t, "containerd", func(dir string) {
 		thirdparty.Run(t, dir, "sh", "-ec", `apt-get download containerd containernetworking-plugins; for d in *.deb; do dpkg -x "$d" .; done`)
@@ -90,7 +95,8 @@ func saveImages(t *testing.T, archive string) {
 	must(t, err)
 	defer func() { must(t, e.Close()) }()
 	must(t, e.BuildCassandra(t.Context(), repository))
-	_, err = e.Run(t.Context(), repository, "bash", "test/interop/kubernetes/testdata/node/images.sh", programs.Dir(t), containers.Cassandra, archive)
+	_, err = e.Run(t.Context(), repository, "bash", "test/interop/kubernetes/testdata/node/images.sh", programs.Dir(t), containers.Cassandra,
+		"build/cassandra/"+cassandra.Version+"/lib", archive)
 	must(t, err)
 }
 

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 )
 
-// ring is a CassandraDatacenter of two pods. Its shell puts its names in the place of the guide's prod and dc1.
+// ring is a CassandraDatacenter of two racks, with a pod in each. Its shell puts its names in the place of the guide's prod and dc1.
 type ring struct {
 	*cluster
 	name, datacenter string
@@ -29,6 +29,7 @@ func (s *scenario) ring(name, datacenter string) ring {
 	own.Words = maps.Clone(s.Words)
 	own.Words["prod"], own.Words["dc1"], own.Words["patches"] = name, datacenter, name+"-patches"
 	own.Words["--quiet-period 0s"] = "--quiet-period 0s --yes"
+	own.Words["--reason 'latency'"] = "--reason 'latency' --yes"
 	return ring{&own, name, datacenter}
 }
 
@@ -53,8 +54,8 @@ func (r ring) createCluster(t *testing.T) {
 
 // awaitPods waits until all pods run with the resource as it is now.
 func (r ring) awaitPods(t *testing.T) {
-	r.await(t, `kubectl -n cassandra get cassandradatacenter dc1 -o json | jq -f testdata/cass-operator.jq | kubectl diff -f -
-		kubectl -n cassandra rollout status statefulset/prod-dc1-r1-sts --timeout 2m`, "")
+	r.await(t, `kubectl -n cassandra get cassandradatacenter dc1 -o json | jq -e '.status.observedGeneration == .metadata.generation' ||
+		{ kubectl -n cassandra get pods; tail node/python3.log; sleep 3; false; }`, "")
 }
 
 func (r ring) addresses(t *testing.T) []string {
@@ -106,9 +107,7 @@ func (r ring) finishAsOperator(t *testing.T, config *tls.Config) {
 			"DELETE FROM system_auth.roles WHERE role = 'cassandra'")
 	})
 
-	r.Run(t, `kubectl -n cassandra create secret generic prod-superuser --from-literal=password=`+password+`
-		kubectl -n cassandra patch cassandradatacenter dc1 --subresource status --type merge \
-			-p '{"status":{"conditions":[{"type":"Ready","status":"True"}]}}'`)
+	r.Run(t, "kubectl -n cassandra create secret generic prod-superuser --from-literal=password="+password)
 }
 
 // accepts reports whether a port of the first pod accepts a client certificate. In TLS 1.3, a refusal follows the handshake.

@@ -21,7 +21,7 @@ const (
 	closeSection   = "Close the management API"
 )
 
-// securingLimit bounds one `csm cluster secure`, with six restarts.
+// securingLimit bounds one command, with up to six restarts.
 const securingLimit = 30 * time.Minute
 
 func TestPodsGetTheProtectionsOfHosts(t *testing.T) {
@@ -33,6 +33,18 @@ func TestPodsGetTheProtectionsOfHosts(t *testing.T) {
 
 	t.Run("cert-manager gets and renews a certificate", s.renewByCertManager)
 
+	fresh := s.ring("prod", "dc1")
+	t.Run("new ring", func(t *testing.T) {
+		_ = t.Run("starts", fresh.startSecured) &&
+			t.Run("serves an application", fresh.connectApplication) &&
+			t.Run("has the protections", fresh.wantProtections) &&
+			t.Run("has nothing open", fresh.wantNothingOpen) &&
+			t.Run("plans the restarts of a rotation", fresh.planRotation) &&
+			t.Run("verifies endpoints", fresh.addEndpoints) &&
+			t.Run("gets a new pod", fresh.scaleUp) &&
+			t.Run("scales down", fresh.scaleDown)
+	})
+
 	plain := s.ring("shop", "dc2")
 	t.Run("plaintext ring", func(t *testing.T) {
 		_ = t.Run("starts", plain.startInPlaintext) &&
@@ -40,17 +52,10 @@ func TestPodsGetTheProtectionsOfHosts(t *testing.T) {
 			t.Run("has the protections", plain.wantProtections) &&
 			t.Run("closes the management API", plain.closeManagementAPI) &&
 			t.Run("has nothing open", plain.wantNothingOpen) &&
-			t.Run("scales down", plain.scaleDown)
-	})
-
-	fresh := s.ring("prod", "dc1")
-	t.Run("new ring", func(t *testing.T) {
-		_ = t.Run("starts", fresh.startSecured) &&
-			t.Run("serves an application", fresh.connectApplication) &&
-			t.Run("has the protections", fresh.wantProtections) &&
-			t.Run("has nothing open", fresh.wantNothingOpen) &&
-			t.Run("plans the restarts of a rotation", fresh.planRotation)
-		fresh.Run(t, `kubectl -n cassandra patch cassandradatacenter dc1 --type merge -p '{"spec":{"stopped":true}}'`)
+			t.Run("opens the management API", plain.openManagementAPI) &&
+			t.Run("goes back", plain.goBack) &&
+			t.Run("recovers from a broken pass", plain.goBackFromBrokenPass)
+		t.Run("stops", func(t *testing.T) { plain.patch(t, `{"stopped": true}`) })
 	})
 
 	earlier := s.ring("old", "dc3")
@@ -60,7 +65,7 @@ func TestPodsGetTheProtectionsOfHosts(t *testing.T) {
 			t.Run("has the protections", earlier.wantProtections)
 	})
 
-	t.Run("the scale-down leaves no node behind", plain.awaitRemoval)
+	t.Run("the scale-down leaves no node behind", fresh.awaitRemoval)
 }
 
 func TestTheMainPathHasAtMostTenCommands(t *testing.T) {
@@ -137,16 +142,38 @@ func (r ring) addAgent(t *testing.T) {
 	r.await(t, "csm cluster secure prod --dry-run", "")
 }
 
-var askedPatch = regexp.MustCompile("the pods are ready; run `(kubectl [^`]+)`")
+var (
+	askedPatch   = regexp.MustCompile("the pods are ready; run `(kubectl [^`]+)`")
+	askedConsent = regexp.MustCompile(`\[(client-unproved)\]`)
+)
+
+func (r ring) secureCommand(t *testing.T) string {
+	return strings.TrimSpace(r.block(t, runningSection, "sh", 1)) + " --quiet-period 15s --yes "
+}
 
 // secure runs the guide's command, and does what it asks for. It calls beforePatch with each command of kubectl.
 func (r ring) secure(t *testing.T, flags string, beforePatch func(command string)) (output string) {
-	script := strings.TrimSpace(r.block(t, runningSection, "sh", 1)) + " --quiet-period 15s --yes " + flags
-	log := filepath.Join(r.Dir, "secure-"+r.name+".log")
-	must(t, os.RemoveAll(log))
-	p := r.start(t, "secure-"+r.name, "sh", "-ec", r.Fill(script))
+	return r.follow(t, "secure", r.secureCommand(t)+flags,
+		answer{askedConsent, func(string) { r.Run(t, strings.TrimSpace(r.block(t, runningSection, "sh", 2))+" --yes") }},
+		answer{askedPatch, func(command string) {
+			beforePatch(command)
+			r.runAsPrinted(t, command)
+		}})
+}
 
-	applied, isAllowed := map[string]bool{}, false
+// An answer is given once for each text that the group of its question matches.
+type answer struct {
+	question *regexp.Regexp
+	give     func(text string)
+}
+
+// follow runs a long script until it succeeds, and answers what it prints.
+func (r ring) follow(t *testing.T, name, script string, answers ...answer) (output string) {
+	log := filepath.Join(r.Dir, name+"-"+r.name+".log")
+	must(t, os.RemoveAll(log))
+	p := r.start(t, name+"-"+r.name, "sh", "-ec", r.Fill(script))
+
+	answered := map[string]bool{}
 	for end := time.Now().Add(securingLimit); time.Now().Before(end); {
 		select {
 		case <-p.Done():
@@ -158,21 +185,17 @@ func (r ring) secure(t *testing.T, flags string, beforePatch func(command string
 
 		printed, err := os.ReadFile(log)
 		must(t, err)
-		if !isAllowed && strings.Contains(string(printed), "[client-unproved]") {
-			r.Run(t, strings.TrimSpace(r.block(t, runningSection, "sh", 2))+" --yes")
-			isAllowed = true
-		}
-
-		for _, match := range askedPatch.FindAllStringSubmatch(string(printed), -1) {
-			if command := match[1]; !applied[command] {
-				beforePatch(command)
-				r.runAsPrinted(t, command)
-				applied[command] = true
+		for _, a := range answers {
+			for _, match := range a.question.FindAllStringSubmatch(string(printed), -1) {
+				if !answered[match[1]] {
+					a.give(match[1])
+					answered[match[1]] = true
+				}
 			}
 		}
 	}
 
-	t.Fatalf("the ring is not secured within %s:\n%s", securingLimit, p.Tail(80))
+	t.Fatalf("%s has not ended within %s:\n%s", name, securingLimit, p.Tail(80))
 	return ""
 }
 
@@ -183,27 +206,58 @@ func (r ring) runAsPrinted(t *testing.T, command string) {
 }
 
 func (r ring) closeManagementAPI(t *testing.T) {
-	r.Run(t, r.block(t, closeSection, "sh", 0))
-	r.await(t, "kubectl -n cassandra get pods -l datacenter=prod-dc1", "No resources found")
+	r.follow(t, "close", r.block(t, closeSection, "sh", 0))
+}
 
-	r.Run(t, r.block(t, closeSection, "sh", 1))
+func (r ring) openManagementAPI(t *testing.T) {
+	r.follow(t, "open", strings.TrimSpace(r.block(t, closeSection, "sh", 0))+" undo")
+	r.await(t, "csm protection list prod -o json | jq -c .openDoors", "8080")
+}
+
+// addEndpoints first takes the Service of the seeds out of the pod rule.
+func (r ring) addEndpoints(t *testing.T) {
+	const plan = "csm cluster secure prod --add endpoints --dry-run"
+	setServices := func(list string) {
+		r.Run(t, `kubectl -n cassandra patch csmcluster prod --type merge -p '{"spec":{"pods":{"services":[`+list+`]}}}'`)
+	}
+
+	setServices(`"prod-dc1-service"`)
+	t.Log(r.await(t, "! "+plan, "services of the pod rule"))
+	r.Run(t, "csm node renew prod/prod-dc1-r2-sts-0 --wait --timeout 4m")
+
+	setServices(`"prod-dc1-service", "prod-seed-service"`)
+	t.Log(r.await(t, "! "+plan, "csm node renew prod/prod-dc1-r2-sts-0"))
+	r.Run(t, "csm node renew prod/prod-dc1-r2-sts-0 --wait --timeout 4m")
+
+	r.await(t, plan, "")
+	r.secure(t, "--add endpoints", func(string) {})
+}
+
+func (r ring) patch(t *testing.T, spec string) {
+	r.Run(t, `kubectl -n cassandra patch cassandradatacenter dc1 --type merge -p '{"spec": `+spec+`}'`)
+}
+
+// scaleUp adds a pod that knows no peer, and so must dial a seed by the name of the Service.
+func (r ring) scaleUp(t *testing.T) {
+	r.patch(t, `{"size": 3}`)
 	r.awaitPods(t)
+	r.Run(t, `kubectl -n cassandra exec prod-dc1-r1-sts-1 -c cassandra -- grep '"require_endpoint_verification":true' /config/cassandra.yaml`)
 }
 
 // scaleDown decommissions the last pod first, as cass-operator does.
 func (r ring) scaleDown(t *testing.T) {
-	r.Run(t, `kubectl -n cassandra exec prod-dc1-r1-sts-1 -c cassandra -- nodetool decommission --force
-		kubectl -n cassandra patch cassandradatacenter dc1 --type merge -p '{"spec":{"size":1}}'`)
+	r.Run(t, "kubectl -n cassandra exec prod-dc1-r1-sts-1 -c cassandra -- nodetool decommission --force")
+	r.patch(t, `{"size": 2}`)
 }
 
 func (r ring) awaitRemoval(t *testing.T) {
 	const states = `csm node list -c prod -o json | jq -c '[.items[].state]'`
 	for end := time.Now().Add(15 * time.Minute); time.Now().Before(end); time.Sleep(10 * time.Second) {
-		if r.Run(t, states) == `["active"]`+"\n" {
+		if r.Run(t, states) == `["active","active"]`+"\n" {
 			return
 		}
 	}
-	t.Errorf("got the nodes %s, want only the first", r.Run(t, states))
+	t.Errorf("got the nodes %s, want only the first of each rack", r.Run(t, states))
 }
 
 func (r ring) startFromEarlierPatch(t *testing.T) {

@@ -3,8 +3,9 @@ kind: CassandraDatacenter
 metadata: {name: dc1, namespace: cassandra}
 spec:
   clusterName: prod
-  serverImage: localhost/test/cassandra:5.0
+  serverImage: localhost/test/operated-cassandra:5.0
   size: 2
+  racks: [{name: r1}, {name: r2}]
   config:
     cassandra-yaml:
       authenticator: PasswordAuthenticator

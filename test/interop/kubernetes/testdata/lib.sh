@@ -32,10 +32,10 @@ start_rotation() { csm rotation start "$@" --reason test --plan "$(csm rotation 
 # in_phase PHASE [--system] succeeds if the newest rotation is in that phase.
 in_phase() { csm rotation explain "${@:2}" -o json | jq -e --arg want "$1" '., .phase == $want'; }
 
-# apply_ring [FILTER] merges the earlier patch into the datacenter, changes it with jq, and does cass-operator's work.
+# apply_ring [FILTER] merges the earlier patch into the datacenter, changes it with jq, and writes the objects of one rack.
 apply_ring() {
   kubectl patch --local -f testdata/dc1.yaml --type merge --patch-file testdata/earlier-patch.yaml -o json |
-    jq "${@:-.}" | jq -f testdata/cass-operator.jq | kubectl apply -f -
+    jq '.spec.racks |= .[:1]' | jq "${@:-.}" | jq -f testdata/cass-operator.jq | kubectl apply -f -
 }
 
 # The functions below take the number of a pod.

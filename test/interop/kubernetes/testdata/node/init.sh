@@ -82,7 +82,7 @@ start kube-proxy --kubeconfig kubeconfig --proxy-mode nftables --cluster-cidr 10
   --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
 start kubelet --config $files/kubelet.yaml --kubeconfig kubeconfig --node-ip $address
 start python3 $files/dns.py
-start bash ../testdata/cass-operator.sh
+start python3 ../testdata/cass-operator.py
 create_volumes
 until kubectl wait --for=condition=Ready node/node1; do sleep 2; done
 echo "the node is ready"
