@@ -179,7 +179,7 @@ func hostNameFindings(inst *cassandra.Instance, r selfcheck.Report) []cassandra.
 
 	remedy := "run `csm cluster keep-names`"
 	if dialsSeedService(inst) {
-		remedy = "add that name to the services of the pod rule, and run `csm node renew` for each pod"
+		remedy = "add that name to the services of the pod rule, and run `csm node renew NODE` for each pod"
 	}
 	return []cassandra.Finding{{Code: nameNotCertified, Severity: cassandra.Error,
 		Message: failure + ", so links, repairs or TRUNCATE fail", Remedy: remedy}}

@@ -105,7 +105,7 @@ func podsWithout(nodes []Node, service string) (out []Missing) {
 			continue
 		case !slices.Contains(n.Names.DNS, service):
 			m.Refusal = "new pods dial the seeds as " + service + ", which is not a name of " + id
-			m.remedy = "add it to the services of the pod rule: in csm.yaml, or with `csm cluster pod-rule set --service`"
+			m.remedy = "add it to the services of the pod rule, in csm.yaml or with --service"
 		case slices.ContainsFunc(n.Reported().GetNames(), isUncertified):
 			m.Refusal = "new pods dial the seeds as " + service + ", which the present certificate of " + id + " lacks"
 			m.remedy = "run `csm node renew " + resource.Short(n.Name) + " --wait`"

@@ -227,10 +227,12 @@ func TestARollbackWithinAPassAsksForItsPatch(t *testing.T) {
 			r.turn()
 
 			r.must(r.set(migration.Back, nil, nil))
-			r.stuckAt("ready for the patch undo-1.yaml", "")
-			if got := r.waitsFor("pod-holds-racks"); got != c.isDown {
-				t.Fatalf("advice to force a rack: got %t, want %t", got, c.isDown)
+			r.turn()
+			if r.waitsFor("pod-holds-racks") {
+				t.Error("got the advice to force a rack, want time for the pod to start")
 			}
+
+			r.stuckAt("ready for the patch undo-1.yaml", "")
 			if c.isDown {
 				r.until("set forceUpgradeRacks: [" + last.Instance.Rack + "]")
 			}

@@ -4,12 +4,16 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/podconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
+
+// podStartGrace is how long a pod may be down before a rollback treats it as broken. It may be starting, or about to be replaced.
+const podStartGrace = 2 * time.Minute
 
 // readNewPods returns the nodes that have joined since a rollback was last started or resumed.
 func (r *run) readNewPods(ctx context.Context, q state.Querier) ([]string, error) {
@@ -67,7 +71,7 @@ func (r *run) holdsMending(f facts) bool {
 
 // isBrokenByPass reports whether a pod has the settings of the pass that is being undone, and no Cassandra.
 func (r *run) isBrokenByPass(f facts, m *member) bool {
-	if !f.needsPatch(m) {
+	if !f.needsPatch(m) || f.now.Sub(state.Time(r.Progress)) < podStartGrace {
 		return false
 	}
 
