@@ -55,3 +55,32 @@ func (m *meter) observe(used time.Duration) {
 	m.total += max(used-m.last, 0)
 	m.last = used
 }
+
+// A gauge follows the number of cores that the whole machine keeps busy. Work at a low priority does not count.
+type gauge struct {
+	inUse float64
+	// seconds is the machine's processor time at the last measurement.
+	seconds  float64
+	measured time.Time
+}
+
+// smoothing is the weight of the newest measurement.
+const smoothing = 0.3
+
+func (g *gauge) measure() error {
+	machine, err := procfs.NewDefaultFS()
+	if err != nil {
+		return fmt.Errorf("open /proc: %w", err)
+	}
+	stat, err := machine.Stat()
+	if err != nil {
+		return fmt.Errorf("read the machine's load: %w", err)
+	}
+
+	now, seconds := time.Now(), stat.CPUTotal.User+stat.CPUTotal.System+stat.CPUTotal.Steal
+	if !g.measured.IsZero() {
+		g.inUse += smoothing * ((seconds-g.seconds)/now.Sub(g.measured).Seconds() - g.inUse)
+	}
+	g.seconds, g.measured = seconds, now
+	return nil
+}

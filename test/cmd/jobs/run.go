@@ -39,7 +39,8 @@ type runner struct {
 	// isolates gives each job its own network, which needs root.
 	isolates bool
 
-	env []string
+	env     []string
+	machine gauge
 }
 
 // An attempt is a job from its start until its result is recorded.
@@ -160,7 +161,7 @@ func (r *runner) runSideBySide(ctx context.Context, waiting []job, results recor
 
 		select {
 		case <-ticker.C:
-			if err := measure(running); err != nil {
+			if err := cmp.Or(measure(running), r.machine.measure()); err != nil {
 				fail(err)
 			}
 
@@ -186,7 +187,9 @@ func (r *runner) pick(waiting []job, attempts []*attempt, results record) int {
 		running = append(running, runningJob{a.job, results[a.name].expectedLoad(), time.Since(a.began), a.meter.total})
 	}
 
-	return slices.IndexFunc(waiting, func(j job) bool { return mayStart(j, results[j.name].expectedLoad(), running, r.cores) })
+	return slices.IndexFunc(waiting, func(j job) bool {
+		return mayStart(j, results[j.name].expectedLoad(), running, r.cores, r.machine.inUse)
+	})
 }
 
 func measure(running []*attempt) error {

@@ -60,8 +60,8 @@ func (r runningJob) load() float64 {
 	return (r.processor.Seconds() + assumed) / (r.elapsed + expectationWeight).Seconds()
 }
 
-// mayStart reports whether the machine has room for a job with the expected load.
-func mayStart(next job, load float64, running []runningJob, cores float64) bool {
+// mayStart reports whether the machine has room for a job with the expected load. inUse is the machine's own recent load.
+func mayStart(next job, load float64, running []runningJob, cores, inUse float64) bool {
 	var others int
 	var busy float64
 	for _, r := range running {
@@ -83,6 +83,9 @@ func mayStart(next job, load float64, running []runningJob, cores float64) bool 
 	}
 	if others >= int(cores)*jobsPerCore {
 		return false
+	}
+	if others >= int(cores) { // jobs that get no processor look light
+		busy = max(busy, inUse)
 	}
 	if next.isQuiet() {
 		cores /= 2

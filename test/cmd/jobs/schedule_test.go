@@ -42,8 +42,18 @@ func TestAJobStartsWhenTheMachineHasRoom(t *testing.T) {
 		{"a second idle job", idle, 2, []runningJob{waits(idle)}, false},
 		{"a second job of a group", packaged, 0.1, []runningJob{waits(packaged)}, false},
 	} {
-		if got := mayStart(c.next, c.load, c.running, 2); got != c.want {
+		if got := mayStart(c.next, c.load, c.running, 2, 0); got != c.want {
 			t.Errorf("%s: got %t, want %t", c.name, got, c.want)
+		}
+	}
+}
+
+func TestAFullMachineTakesOnlyAJobForEachCore(t *testing.T) {
+	starved := runningJob{job{name: "a"}, 1, 5 * time.Minute, time.Second}
+
+	for running, want := range map[int]bool{1: true, 2: false} {
+		if got := mayStart(job{name: "b"}, 1, slices.Repeat([]runningJob{starved}, running), 2, 2); got != want {
+			t.Errorf("beside %d jobs: got %t, want %t", running, got, want)
 		}
 	}
 }
