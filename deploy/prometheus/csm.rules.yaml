@@ -70,7 +70,7 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.instance }} could not open its keys after a restart"
+      summary: "{{ $labels.instance }} would stay sealed after a restart"
       description: "Do not restart it. csm doctor names the cause."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
   - alert: CSMSealUntested

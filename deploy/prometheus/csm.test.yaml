@@ -208,7 +208,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, instance: "csm1:9644", job: "csm"}
       exp_annotations:
-        summary: "csm1:9644 could not open its keys after a restart"
+        summary: "csm1:9644 would stay sealed after a restart"
         description: "Do not restart it. csm doctor names the cause."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
 - name: CSMSealUntested

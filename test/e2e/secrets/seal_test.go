@@ -62,7 +62,7 @@ func TestABrokenSealPagesUntilItsControllerHasWrappedAgain(t *testing.T) {
 	restart()
 	w.awaitMetric(c, "csm_seal_restart_fails 1")
 	doctor := string(w.csm("doctor"))
-	for _, want := range []string{"csm2 could not open its keys after a restart", "version v1 is disabled", "do not restart csm2",
+	for _, want := range []string{"csm2 would stay sealed after a restart", "version v1 is disabled", "do not restart csm2",
 		"controller-lost.md", "another user of csm2 can change"} {
 		if !strings.Contains(strings.Join(strings.Fields(doctor), " "), want) {
 			t.Errorf("got %s\nwant %q", doctor, want)

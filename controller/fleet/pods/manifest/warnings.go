@@ -21,7 +21,8 @@ var operatorContainers = []string{"cassandra", "server-system-logger", "vector-a
 //
 // CSM patches none of them: each needs a Secret or a volume that it cannot see, and without that the pods would not start.
 func (m *Manifest) ClientWarnings() []string {
-	all := []string{m.medusaWarning(), m.reaperWarning(), m.stargateWarning(), m.cdcWarning(), m.containersWarning()}
+	all := []string{m.medusaWarning(), m.reaperWarning(), m.stargateWarning(), m.cdcWarning(), m.containersWarning(),
+		m.cqlshWarning(), m.otherObjectsWarning()}
 	return slices.DeleteFunc(all, func(warning string) bool { return warning == "" })
 }
 
@@ -39,11 +40,13 @@ func (m *Manifest) medusaWarning() string {
 	stores := child(medusa, "clientEncryptionStores")
 	hasAllFiles := child(stores, "keystoreSecretRef") != nil && child(stores, "truststoreSecretRef") != nil &&
 		child(stores, "truststorePasswordSecretRef") != nil
+	// The CA in the application's own Secret is a single root, which would not outlast a rotation.
+	hasOurFiles := textAt(stores, "truststoreSecretRef.name") == medusaSecret && textAt(stores, "keystoreSecretRef.name") != medusaSecret
 
 	switch {
 	case medusa == nil:
 		return ""
-	case textAt(medusa, "certificatesSecretRef.name") != "", hasAllFiles && textAt(stores, "truststoreSecretRef.name") != medusaSecret:
+	case textAt(medusa, "certificatesSecretRef.name") != "", hasAllFiles && !hasOurFiles:
 		return "Medusa's backups will fail unless its certificate and its CA are those of this cluster in CSM (" + clientsPage + ")"
 	case !hasAllFiles:
 		return "Medusa's backups will fail when the ring demands TLS, because Medusa has no client certificate; patch it (" + clientsPage + ")"
@@ -57,12 +60,12 @@ func (m *Manifest) reaperWarning() string {
 	switch {
 	case reaper == nil:
 		return ""
-	case child(reaper, "reaperRef") != nil:
+	case textAt(reaper, "reaperRef.name") != "":
 		return "the Reaper of reaperRef will stop repairing when the management API closes, unless its own resource gets that certificate (" +
 			clientsPage + ")"
 	case textAt(reaper, "storageType") != "local":
 		return "Reaper will stop repairing when the ring demands TLS, because it keeps its data in Cassandra; patch it (" + clientsPage + ")"
-	case textAt(reaper, "httpManagement.enabled") != "true":
+	case !isTrue(reaper, "httpManagement.enabled"):
 		return "Reaper may use JMX, and will then stop repairing when JMX closes; set httpManagement.enabled (" + clientsPage + ")"
 	}
 	return ""
@@ -101,6 +104,42 @@ func (m *Manifest) containersWarning() string {
 	return "each of these containers that uses CQL will need a client certificate and a login: " + strings.Join(slices.Compact(names), ", ")
 }
 
+// cqlshWarning finds cqlsh in the probes and hooks of the operators' own containers.
+func (m *Manifest) cqlshWarning() string {
+	for _, level := range m.levels() {
+		for _, c := range slices.Concat(itemsAt(level, "containers"), itemsAt(level, "podTemplateSpec.spec.containers")) {
+			if slices.Contains(operatorContainers, textAt(c, "name")) && mentions(c, "cqlsh") {
+				return "the container " + textAt(c, "name") + " runs cqlsh, which will need a client certificate and a login; a probe that fails keeps the pod down"
+			}
+		}
+	}
+	return ""
+}
+
+func mentions(n *yaml.Node, word string) bool {
+	return strings.Contains(n.Value, word) || slices.ContainsFunc(n.Content, func(part *yaml.Node) bool { return mentions(part, word) })
+}
+
+// otherObjectsWarning names the clients that are objects of their own, as they are beside a CassandraDatacenter.
+func (m *Manifest) otherObjectsWarning() string {
+	var names []string
+	for _, object := range m.documents {
+		if kind := textAt(object, "kind"); kind == "Reaper" || kind == "Stargate" {
+			names = append(names, fmt.Sprintf("%s %.63q", kind, textAt(object, "metadata.name")))
+		}
+	}
+
+	if len(names) == 0 {
+		return ""
+	}
+	return "a secured ring will refuse these objects of the manifest, unless you change them (" + clientsPage + "): " + strings.Join(names, ", ")
+}
+
+// isTrue reads a switch as Kubernetes does, by YAML 1.1.
+func isTrue(n *yaml.Node, path string) bool {
+	return slices.Contains([]string{"true", "yes", "y", "on"}, strings.ToLower(textAt(n, path)))
+}
+
 // sidecarsOf returns the init containers that keep running beside Cassandra.
 func sidecarsOf(level *yaml.Node) []*yaml.Node {
 	all := append(itemsAt(level, "initContainers"), itemsAt(level, "podTemplateSpec.spec.initContainers")...)
@@ -112,7 +151,7 @@ func (m *Manifest) RestartWarnings() (all []string) {
 	if len(itemsAt(m.resource, "spec.forceUpgradeRacks")) > 0 {
 		all = append(all, "with forceUpgradeRacks, a patch restarts those racks at once, even while other pods are down; remove it first")
 	}
-	if textAt(m.resource, "spec.canaryUpgrade") == "true" {
+	if isTrue(m.resource, "spec.canaryUpgrade") {
 		all = append(all, "with canaryUpgrade, a patch reaches only the first rack; remove it first")
 	}
 	return all

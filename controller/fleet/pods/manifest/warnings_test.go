@@ -8,6 +8,8 @@ import (
 
 func TestEachClientThatWouldBeCutOffIsNamed(t *testing.T) {
 	const k8ssandra, datacenter = "kind: K8ssandraCluster\nspec: ", "kind: CassandraDatacenter\nspec: "
+	const probed = "{name: cassandra, readinessProbe: {exec: {command: [sh, -c, cqlsh -e exit]}}}"
+	const oneSecret = "{keystoreSecretRef: {name: medusa-tls}, truststoreSecretRef: {name: medusa-tls}, truststorePasswordSecretRef: {name: medusa-tls}}"
 
 	for manifest, want := range map[string]string{
 		k8ssandra + "{medusa: {}}": "Medusa has no client certificate",
@@ -22,6 +24,11 @@ func TestEachClientThatWouldBeCutOffIsNamed(t *testing.T) {
 		k8ssandra + "{cassandra: {datacenters: [{containers: [{name: proxy}]}]}}":                          `"proxy"`,
 		datacenter + "{podTemplateSpec: {spec: {containers: [{name: medusa}]}}}":                           `"medusa"`,
 		datacenter + "{podTemplateSpec: {spec: {initContainers: [{name: proxy, restartPolicy: Always}]}}}": `"proxy"`,
+		k8ssandra + "{reaper: {reaperRef: {}}}":                                                            "keeps its data in Cassandra",
+		k8ssandra + "{medusa: {clientEncryptionStores: " + oneSecret + "}}":                                "those of this cluster",
+		datacenter + "{size: 1}\n---\nkind: Reaper\nmetadata: {name: repairs}":                             `Reaper "repairs"`,
+		datacenter + "{podTemplateSpec: {spec: {containers: [" + probed + "]}}}":                           "runs cqlsh",
+		datacenter + "{canaryUpgrade: yes}":                                                                "only the first rack",
 		datacenter + "{canaryUpgrade: true}":                                                               "only the first rack",
 		datacenter + "{forceUpgradeRacks: [r1]}":                                                           "at once",
 	} {
@@ -33,7 +40,7 @@ func TestEachClientThatWouldBeCutOffIsNamed(t *testing.T) {
 }
 
 func TestTheShippedPatchesEndTheWarnings(t *testing.T) {
-	m := secure(strings.Replace(ownK8ssandra, "reaper: {}", "reaper: {}\n  medusa: {}", 1))
+	m := secure(strings.Replace(ownK8ssandra, "reaper: {}", "reaper: {}\n  medusa: {certificatesSecretRef: {name: mine}}", 1))
 
 	for _, client := range []string{"medusa", "reaper"} {
 		patch := must(os.ReadFile("../../../../deploy/kubernetes/k8ssandra-" + client + ".yaml"))

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -31,7 +32,7 @@ func (d Deps) sealConditions() (out []health.Condition) {
 	if program, path := d.Keeper.KEK.UnsafeProgram(); program != "" {
 		out = append(out, sealProgramUnsafe.On(resource.Controller(name),
 			"another user of %s can change %s, and so get the key of the seal's program %s", name, path, program).
-			Do(fmt.Sprintf("on %s, run `chown root %[2]s && chmod go-w %[2]s`, and check that the program is unchanged", name, path)))
+			Do(fmt.Sprintf("on %s, run `chown root %[2]s && chmod go-w %[2]s`, and check that the program is unchanged", name, cli.ShellWords(path))))
 	}
 	return out
 }
@@ -51,8 +52,10 @@ func failedSeals(name string, s localkek.SealStatus) health.Condition {
 		if r.Opens {
 			what = "cannot wrap the key again"
 		}
-		problems = append(problems, fmt.Sprintf("its seal %s %s: %v", r.Kind, what, r.Err))
-		if f := fault.From(r.Err); f.Remedy != "" && len(problems) == 1 {
+
+		f := fault.From(r.Err)
+		problems = append(problems, fmt.Sprintf("the seal of type %s %s: %s", r.Kind, what, f.Message))
+		if f.Remedy != "" && len(problems) == 1 {
 			remedy = f.Remedy
 		}
 	}
@@ -61,6 +64,7 @@ func failedSeals(name string, s localkek.SealStatus) health.Condition {
 	if !s.RestartFails() {
 		return sealDegraded.On(resource.Controller(name), "%s can still restart, but %s", name, why).Do(remedy)
 	}
-	return sealBroken.On(resource.Controller(name), "%s could not open its keys after a restart: %s", name, why).
-		Do(fmt.Sprintf("do not restart %s; %s. If the seal's key is lost, `csm key kek rotate %[1]s` seals with a new one", name, remedy))
+	return sealBroken.On(resource.Controller(name), "%s would stay sealed after a restart: %s", name, why).
+		Do(fmt.Sprintf("do not restart %s. For the seal: %s. If its key is lost, see docs/runbooks/controller-lost.md#a-seal-fails-its-test",
+			name, remedy))
 }
