@@ -40,10 +40,14 @@ func (r *runner) build(ctx context.Context, jobs []job) error {
 		}
 	}
 
-	batches := batchByBaseName(jobs)
-	if len(batches) == 0 {
+	if len(foldersOf(jobs)) == 0 {
 		return nil
 	}
+	all, err := findJobs(".")
+	if err != nil {
+		return err
+	}
+
 	fmt.Fprintf(r.out, "building the programs and tests of %d jobs\n", len(jobs))
 
 	if err := r.prepare(ctx, "go", "run", "./test/harness/ring/prepare"); err != nil {
@@ -55,7 +59,7 @@ func (r *runner) build(ctx context.Context, jobs []job) error {
 	}
 	r.env = append(r.env, programs.Variable+"="+bin)
 
-	for i, folders := range batches {
+	for i, folders := range batchByBaseName(foldersOf(jobs), foldersOf(append(all, jobs...))) {
 		if err := r.buildTests(ctx, jobs, folders, filepath.Join(testPrograms, strconv.Itoa(i))); err != nil {
 			return err
 		}
@@ -89,26 +93,30 @@ func (r *runner) buildTests(ctx context.Context, jobs []job, folders []string, d
 	return nil
 }
 
-// batchByBaseName returns the folders of the tests in few batches. Go names a test's program by the last part of its folder, so
-// that part is unique in a batch.
-func batchByBaseName(jobs []job) (batches [][]string) {
-	var folders []string
+// foldersOf returns the sorted folders of the tests among jobs.
+func foldersOf(jobs []job) (folders []string) {
 	for _, j := range jobs {
 		if j.folder != "" {
 			folders = append(folders, j.folder)
 		}
 	}
+
 	slices.Sort(folders)
+	return slices.Compact(folders)
+}
 
-	uses := map[string]int{}
-	for _, folder := range slices.Compact(folders) {
-		batch := uses[filepath.Base(folder)]
-		uses[filepath.Base(folder)]++
-
-		if batch == len(batches) {
-			batches = append(batches, nil)
+// batchByBaseName numbers the batches in which the chosen folders are compiled. Go names a test's program by the last part of
+// its folder, so that part is unique in a batch. The numbers follow from all folders, so that all runs share the programs.
+func batchByBaseName(chosen, all []string) map[int][]string {
+	batches := map[int][]string{}
+	for _, folder := range chosen {
+		number := 0
+		for _, other := range all {
+			if other < folder && filepath.Base(other) == filepath.Base(folder) {
+				number++
+			}
 		}
-		batches[batch] = append(batches[batch], folder)
+		batches[number] = append(batches[number], folder)
 	}
 	return batches
 }

@@ -215,3 +215,13 @@ func TestEachScenarioIsAJobAndQuickTestsShareOne(t *testing.T) {
 		t.Errorf("flag of the quick tests: got %q, want %q", got, want)
 	}
 }
+
+func TestATestsProgramHasOnePlaceInEveryRun(t *testing.T) {
+	all := []string{"a/x", "a/y", "b/x"}
+
+	for _, chosen := range [][]string{all, {"b/x"}} {
+		if got, want := batchByBaseName(chosen, all)[1], []string{"b/x"}; !slices.Equal(got, want) {
+			t.Errorf("second batch of %q: got %q, want %q", chosen, got, want)
+		}
+	}
+}
