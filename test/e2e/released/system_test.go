@@ -14,6 +14,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/clock"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
@@ -101,15 +102,28 @@ func (e *deployment) remembers() {
 	}
 }
 
+// testsBegan is before any backup that a test makes.
+var testsBegan = time.Now()
+
 // copied reads the backup of the release to its end.
 func (e *deployment) copied() {
 	e.t.Helper()
 	var list struct{ Items []struct{ Name string } }
 	e.must(e.API.Do(e.t.Context(), http.MethodGet, "/v1/system/backups", nil, &list))
-	if len(list.Items) != 1 {
-		e.t.Fatalf("%d backups are known", len(list.Items))
+
+	// The controllers may have begun a backup of their own, for new CA keys. A name begins with its time.
+	var names []string
+	for _, item := range list.Items {
+		names = append(names, filepath.Base(item.Name))
 	}
-	e.csm("backup", "verify", filepath.Base(list.Items[0].Name), "--wait")
+	if len(names) == 0 || slices.Min(names) >= testsBegan.UTC().Format("20060102t150405z") {
+		e.t.Fatalf("backups: got %q, want that of the release among them", names)
+	}
+
+	e.must(controllers.Eventually(e.t.Context(), 2*time.Minute, func() error {
+		_, err := e.Run(e.t.Context(), "backup", "verify", slices.Min(names), "--wait")
+		return err
+	}))
 }
 
 // appliesRules issues by the template of the release, and is refused by its policy.
