@@ -2,6 +2,8 @@ package listener
 
 import (
 	"context"
+	"crypto/tls"
+	"sync/atomic"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -20,10 +22,17 @@ func (t Target) tryMedusa(ctx context.Context, encrypted bool) (_ Result, found 
 	ctx, cancel := context.WithTimeout(ctx, t.Timeout)
 	defer cancel()
 
+	var wantsCertificate atomic.Bool
 	transport := insecure.NewCredentials()
 	if encrypted {
-		transport = credentials.NewTLS(t.anyServer())
+		config := t.anyServer()
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			wantsCertificate.Store(true)
+			return &tls.Certificate{}, nil
+		}
+		transport = credentials.NewTLS(config)
 	}
+
 	conn, err := grpc.NewClient("passthrough:///"+t.address(), grpc.WithTransportCredentials(transport), grpc.WithNoProxy())
 	if err != nil {
 		return Result{}, false
@@ -36,6 +45,8 @@ func (t Target) tryMedusa(ctx context.Context, encrypted bool) (_ Result, found 
 		return Result{Service: Medusa, Access: Open}, true
 	case codes.Unimplemented:
 		return unknown("it is a gRPC server that CSM does not know"), true
+	case codes.Unavailable: // gRPC's C library refuses by closing the connection, without an alert
+		return Result{t.Expected, Guarded, "it asks for a client certificate"}, wantsCertificate.Load()
 	default:
 		return Result{}, false
 	}

@@ -85,7 +85,7 @@ func TestMedusaIsGuardedAfterTheRemedy(t *testing.T) {
 	dir := t.TempDir()
 	thirdparty.Run(t, dir, "openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=medusa", "-keyout", "key", "-out", "cert")
 
-	target := startMedusa(t, dir, "tls_cert = cert\ntls_key = key\nca_cert = cert\n")
+	target := startMedusa(t, dir, fmt.Sprintf("tls_cert = %[1]s/cert\ntls_key = %[1]s/key\nca_cert = %[1]s/cert\n", dir))
 	target.Expected = listener.Medusa
 	expect(t, target, listener.Medusa, listener.Guarded)
 }
