@@ -77,6 +77,7 @@ func (f *fixture) verify(path string, key age.Identity) error {
 
 func TestABackupOpensForEachHolderAndForNobodyElse(t *testing.T) {
 	f := newFixture(t)
+	//lint:ignore SA1019 operators have such keys
 	further, err := age.GenerateX25519Identity()
 	f.must(err)
 	o := f.order()
