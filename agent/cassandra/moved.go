@@ -3,29 +3,21 @@ package cassandra
 import (
 	"net/netip"
 	"os"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/internal/paths"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // MovedCode is the finding, and the reason of the fault, for a node whose Cassandra runs with another cassandra.yaml.
 const MovedCode = "cassandra-moved"
 
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
 // errMoved asks for consent, because root edits the file that agent.yaml names.
 func errMoved(watched, used string) *fault.Error {
-	word := used
-	if !plainWord.MatchString(used) {
-		word = "'" + strings.ReplaceAll(used, "'", `'\''`) + "'"
-	}
-
 	return fault.New(fault.Conflict, MovedCode, "Cassandra runs with %s, but the agent watches %s", used, watched).
-		Do("run `csm-agent join --start --cassandra %s` on the node, as you ran the first join", word)
+		Do("run `csm-agent join --start --cassandra %s` on the node, as you ran the first join", shell.Join(used))
 }
 
 // WhyMoved returns an error if the node's Cassandra runs with another file. Nothing may then edit this one, or restart with it.

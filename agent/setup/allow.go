@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/supervisor"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -74,8 +75,8 @@ func (h *Host) relaunchHook(program string) Hook {
 		hook.program = program
 	}
 	hook.runs = program
-	hook.command = fmt.Sprintf("%s helper relaunch %s %s", quote(program), quote(h.Account.Name),
-		quote(filepath.Join(h.StateFolder(), "launch.json")))
+	hook.command = shell.JoinQuoted(program) + " helper relaunch " +
+		shell.JoinQuoted(h.Account.Name, filepath.Join(h.StateFolder(), "launch.json"))
 	return hook
 }
 
@@ -87,8 +88,6 @@ func copyProgram(to string) error {
 	}
 	return unwritable(atomicfile.Replace(to, data, 0o755), to)
 }
-
-func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
 // IsUndecided reports whether agent.yaml says nothing about edits and restarts.
 func (h *Host) IsUndecided() bool {

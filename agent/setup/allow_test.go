@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -65,7 +66,7 @@ func TestAHookRunsNoProgramThatAnotherUserCanReplace(t *testing.T) {
 	h.hook = h.relaunchHook(program)
 	must(t, h.Write())
 	script := read(t, h.Instance().RestartSite(r.Path).Hook)
-	if !strings.Contains(script, "exec "+quote(copied)) || read(t, copied) != read(t, "/proc/self/exe") {
+	if !strings.Contains(script, "exec "+shell.JoinQuoted(copied)) || read(t, copied) != read(t, "/proc/self/exe") {
 		t.Errorf("the hook does not run a copy of this program:\n%s", script)
 	}
 	if hook := h.relaunchHook("/bin/sh"); hook.program != "" {
@@ -103,7 +104,7 @@ func TestAJoinGivesAnOutdatedHookThisAgent(t *testing.T) {
 	r.Allow = []string{"restart"}
 	hook, previous := apply(t, r).Cassandra[0].RestartSite(r.Path).Hook, top+"/csm/hooks/csm-agent"
 	write(t, previous, "an earlier release")
-	write(t, hook, "#!/bin/sh\nnodetool drain\nexec "+quote(previous)+" helper relaunch 'cassandra' 'launch.json'\n")
+	write(t, hook, "#!/bin/sh\nnodetool drain\nexec "+shell.JoinQuoted(previous)+" helper relaunch 'cassandra' 'launch.json'\n")
 
 	h, err := Prepare(r)
 	must(t, err)

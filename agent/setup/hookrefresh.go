@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 )
 
@@ -57,5 +58,6 @@ func replaceProgram(hook, program string) error {
 	if err != nil {
 		return err
 	}
-	return atomicfile.Replace(hook, []byte(strings.ReplaceAll(string(script), quote(previous), quote(program))), info.Mode().Perm())
+	updated := strings.ReplaceAll(string(script), shell.JoinQuoted(previous), shell.JoinQuoted(program))
+	return atomicfile.Replace(hook, []byte(updated), info.Mode().Perm())
 }

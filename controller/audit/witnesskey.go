@@ -56,9 +56,13 @@ func (w Witness) saveKey(ctx context.Context, private, verifier string) error {
 // sealOldKey seals the key of an earlier release. The key stays the same, because auditors have saved its public half.
 func (w Witness) sealOldKey(ctx context.Context) error {
 	private, verifier, err := w.readKey()
-	if err != nil || strings.HasPrefix(private, sealedPrefix) {
-		return nil // loadKey reports a file that cannot be read
+	if errors.Is(err, fs.ErrNotExist) || strings.HasPrefix(private, sealedPrefix) {
+		return nil
 	}
+	if err != nil {
+		return fmt.Errorf("read the audit signing key: %w", err)
+	}
+
 	return w.saveKey(ctx, private, verifier)
 }
 

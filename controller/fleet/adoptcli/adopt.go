@@ -25,6 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
 	"github.com/cassandra-security-manager/csm/internal/duration"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -270,11 +271,11 @@ func (a *adoption) again() string { return a.command("cluster adopt " + cli.Shor
 func (a *adoption) command(words string) string {
 	line := "csm " + words
 	if _, err := exec.LookPath("csm"); err != nil && filepath.Base(os.Args[0]) == "csm" {
-		line = cli.ShellWords(os.Args[0]) + " " + words
+		line = shell.Join(os.Args[0]) + " " + words
 	}
 	for _, name := range []string{"context", "tenant"} {
 		if f := a.Cmd.Flags().Lookup(name); f.Changed {
-			line += " " + cli.ShellWords("--"+name, f.Value.String())
+			line += " " + shell.Join("--"+name, f.Value.String())
 		}
 	}
 	return line

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/internal/duration"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -129,7 +130,7 @@ func (p paste) withFallback(j cli.AgentJoin, token string) string {
 	usable := "csm-agent help join | grep -e --start >/dev/null"
 	if len(j.Allow) == 0 {
 		j.Cassandra = p.conf
-		usable += " && " + cli.ShellWords("test", "-e", p.conf)
+		usable += " && " + shell.Join("test", "-e", p.conf)
 	}
 	return "if " + usable + "; then\n" + shellCommand(j, token) + "else\n" + p.shellScript(j, token) + "fi\n"
 }

@@ -34,7 +34,8 @@ func (r *run) readNewPods(ctx context.Context, q state.Querier) ([]string, error
 // Pods that the pass never reached look as if they had that patch already. And a pod that the pass has broken closes the gates,
 // although only that patch can mend it.
 func (r *run) explainUndo(f facts, waits []Reason, newPods []string) []Reason {
-	if !r.Back || r.State != Running || !r.passInProgress() || slices.ContainsFunc(r.members, f.needsStep) {
+	isGoingBack := r.Back && r.State == Running && r.passInProgress()
+	if !isGoingBack || slices.ContainsFunc(r.members, f.needsStep) {
 		return waits
 	}
 

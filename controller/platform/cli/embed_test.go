@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"os/exec"
 	"path/filepath"
 	"testing"
 )
@@ -24,13 +23,5 @@ func TestSaveContextLeavesOtherContextsAlone(t *testing.T) {
 	}
 	if got, err := (&App{}).Resolve(env); err != nil || got.Servers[0] != real.Servers[0] {
 		t.Errorf("the default context is now %+v, %v", got, err)
-	}
-}
-
-func TestShellWordsReachTheProgramUnchanged(t *testing.T) {
-	for _, word := range []string{"[::1]:9641", "/opt/it's here/$HOME", "a;b", ""} {
-		if out, err := exec.Command("sh", "-c", ShellWords("printf", "<%s>", word)).Output(); err != nil || string(out) != "<"+word+">" {
-			t.Errorf("%q became %q, %v", word, out, err)
-		}
 	}
 }

@@ -1,8 +1,9 @@
 package cli
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/internal/shell"
 )
 
 // AgentJoin is the command that sets up and starts the agent of one node.
@@ -40,9 +41,9 @@ func (j AgentJoin) String() string {
 		words = append(words, "--rejoin")
 	}
 	if j.Token == "" {
-		return ShellWords(append(words, "--method", "possession")...)
+		return shell.Join(append(words, "--method", "possession")...)
 	}
-	return ShellWords(append(words, "--token", j.Token)...)
+	return shell.Join(append(words, "--token", j.Token)...)
 }
 
 // ControllerJoin returns the command that sets up and starts a further controller. flags are more of its words.
@@ -54,18 +55,5 @@ func ControllerJoin(peers []string, pin, token string, flags ...string) string {
 	}
 
 	words = append(words, "--pin", pin, "--token-file", "-")
-	return "echo '" + token + "' | " + ShellWords(words...) // echo is built in, so no process shows the token
-}
-
-var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:,@+-]+$`)
-
-// ShellWords joins words into a command line, and quotes those that a POSIX shell would change.
-func ShellWords(words ...string) string {
-	quoted := make([]string, len(words))
-	for i, w := range words {
-		if quoted[i] = w; !plainWord.MatchString(w) {
-			quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(quoted, " ")
+	return "echo '" + token + "' | " + shell.Join(words...) // echo is built in, so no process shows the token
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -175,10 +176,10 @@ func announce(cmd *cobra.Command, f folder, cfg settings.Config) error {
 	join := cli.AgentJoin{Program: sibling("csm-agent"), Controllers: []string{cfg.Listen.Agents}, Pin: t.Pin, Cluster: clusterName,
 		Node: nodeName, Mode: "manage", Token: token}
 	if t.Join = join.String(); token == "" {
-		t.Join = cli.ShellWords(join.Program, "join", "--start")
+		t.Join = shell.Join(join.Program, "join", "--start")
 	}
-	t.Secure = cli.ShellWords(sibling("csm"), "cluster", "secure", clusterName)
-	if t.Adopt = cli.ShellWords(sibling("csm"), "cluster", "adopt", clusterName); !isDefault {
+	t.Secure = shell.Join(sibling("csm"), "cluster", "secure", clusterName)
+	if t.Adopt = shell.Join(sibling("csm"), "cluster", "adopt", clusterName); !isDefault {
 		t.Adopt += " --context " + name
 		t.Secure += " --context " + name
 	}

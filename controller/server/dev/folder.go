@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -133,7 +133,7 @@ func (f folder) refuseIfRestorable() error {
 		return nil
 	}
 
-	restore := cli.ShellWords("csm-controller", "backup", "restore", f.file("backups/"+backups[len(backups)-1].Name()),
+	restore := shell.Join("csm-controller", "backup", "restore", f.file("backups/"+backups[len(backups)-1].Name()),
 		"--recovery-share", f.recoveryFile(), "--config", f.configFile())
 	return fault.New(fault.Conflict, "folder-in-use", "%s has backups, but the controller's data is gone", f).
 		Do("restore it with `%s`; or, for a new trial, delete that folder or name another with --dir", restore)

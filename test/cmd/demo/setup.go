@@ -11,9 +11,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
@@ -117,10 +117,7 @@ func runBuild(ctx context.Context, command []string) error {
 // writeCSM writes a script that runs csm against this system, and leaves the user's own contexts alone. It returns its path.
 func (d *demo) writeCSM(ctx context.Context) (string, error) {
 	csm := d.Command(ctx)
-	script := "#!/bin/sh\nexec env"
-	for _, word := range append(csm.Env, csm.Path) {
-		script += " '" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-	}
+	script := "#!/bin/sh\nexec env " + shell.JoinQuoted(append(csm.Env, csm.Path)...)
 
 	return filepath.Join(d.shortcut, "csm"), os.WriteFile(filepath.Join(d.Dir, "csm"), []byte(script+" \"$@\"\n"), 0o700)
 }

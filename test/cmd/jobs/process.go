@@ -23,15 +23,15 @@ mount --bind /run/csm-test-resolv.conf /etc/resolv.conf
 "$@"
 exit`
 
-// A process is a started job.
-type process struct {
+// A child is a started job.
+type child struct {
 	command *exec.Cmd
 	// gateway lets an isolated job download, and is nil for any other.
 	gateway *exec.Cmd
 }
 
 // startProcess starts a job in a process group of its own. An isolated job also has its own network, mounts and process IDs.
-func startProcess(ctx context.Context, j job, env []string, log *os.File, isolated bool) (*process, error) {
+func startProcess(ctx context.Context, j job, env []string, log *os.File, isolated bool) (*child, error) {
 	args := j.command
 	if j.isAmong(idleJobs) {
 		args = append([]string{"nice", "-n", "19"}, args...)
@@ -49,14 +49,14 @@ func startProcess(ctx context.Context, j job, env []string, log *os.File, isolat
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGQUIT) }
 	c.WaitDelay = 5 * time.Second
 
-	p := &process{command: c}
+	p := &child{command: c}
 	if isolated {
 		return p, p.startIsolated(ctx)
 	}
 	return p, c.Start()
 }
 
-func (p *process) startIsolated(ctx context.Context) error {
+func (p *child) startIsolated(ctx context.Context) error {
 	waits, ready, err := os.Pipe()
 	if err != nil {
 		return fmt.Errorf("make a pipe: %w", err)
@@ -85,7 +85,7 @@ func (p *process) startIsolated(ctx context.Context) error {
 }
 
 // wait also ends all processes that the job has left, so that none disturbs another job.
-func (p *process) wait() error {
+func (p *child) wait() error {
 	err := p.command.Wait()
 	_ = syscall.Kill(-p.command.Process.Pid, syscall.SIGKILL) // mostly none is left
 
@@ -97,6 +97,6 @@ func (p *process) wait() error {
 }
 
 // used returns the processor time of an ended process, and of those that it has waited for.
-func (p *process) used() time.Duration {
+func (p *child) used() time.Duration {
 	return p.command.ProcessState.UserTime() + p.command.ProcessState.SystemTime()
 }

@@ -13,9 +13,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
@@ -48,7 +48,7 @@ type attempt struct {
 	job
 	began   time.Time
 	meter   meter
-	process *process
+	process *child
 
 	// These are set before the attempt is sent as ended.
 	err      error
@@ -78,15 +78,11 @@ func (r *runner) readResults() (record, error) {
 
 // addResult reads the record again under a lock, because another run may add to it at any time.
 func (r *runner) addResult(j job, e entry) error {
-	folder, err := os.Open(r.dir)
+	unlock, err := process.Lock(r.recordPath() + ".lock")
 	if err != nil {
 		return err
 	}
-	defer folder.Close()
-
-	if err := syscall.Flock(int(folder.Fd()), syscall.LOCK_EX); err != nil {
-		return fmt.Errorf("lock %s: %w", r.dir, err)
-	}
+	defer unlock()
 
 	results, err := r.readResults()
 	if err != nil {
@@ -228,7 +224,7 @@ func (r *runner) begin(ctx context.Context, j job, ended chan<- *attempt) *attem
 	return a
 }
 
-func (r *runner) startLogged(ctx context.Context, j job) (*process, error) {
+func (r *runner) startLogged(ctx context.Context, j job) (*child, error) {
 	log, err := os.Create(r.logPath(j))
 	if err != nil {
 		return nil, fmt.Errorf("create the log: %w", err)

@@ -47,7 +47,7 @@ func (w *world) createCredentials() {
 func (w *world) silentPort() string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	w.must(err)
-	w.t.Cleanup(func() { l.Close() })
+	w.t.Cleanup(func() { _ = l.Close() })
 	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 }
 

@@ -89,8 +89,13 @@ func (w *world) awaitMetric(c *controllers.Controller, want string) {
 		}
 		defer response.Body.Close()
 
-		if got, err := io.ReadAll(response.Body); err != nil || !strings.Contains(string(got), "\n"+want+"\n") {
-			return fmt.Errorf("the metrics of %s lack %s (%v)", c.Name, want, err)
+		got, err := io.ReadAll(response.Body)
+		if err != nil {
+			return fmt.Errorf("read the metrics of %s: %w", c.Name, err)
+		}
+
+		if !strings.Contains(string(got), "\n"+want+"\n") {
+			return fmt.Errorf("the metrics of %s lack %s", c.Name, want)
 		}
 		return nil
 	}))

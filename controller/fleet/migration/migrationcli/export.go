@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/internal/podconfig"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -113,7 +114,7 @@ func (d *destination) writeSecured(s *cli.Session, cluster string) (json.RawMess
 func (d *destination) sayNextStep(s *cli.Session, cluster string, settings api.SecuredSettings) {
 	passes := "csm cluster secure " + cluster + " --out-dir DIR"
 	if d.manifest != nil {
-		passes += " --manifest " + cli.ShellWords(d.manifestFile)
+		passes += " --manifest " + shell.Join(d.manifestFile)
 	}
 
 	switch {
@@ -124,7 +125,7 @@ func (d *destination) sayNextStep(s *cli.Session, cluster string, settings api.S
 		s.Say("warning: no node of %s is known to have these internode settings, so the first that starts with them can be cut off. "+
 			"`%s` writes the passes that lead back.", cluster, passes)
 	case d.manifest != nil:
-		s.Say("to apply the patch: %s", cli.ShellWords(d.manifest.PatchCommand(filepath.Join(d.dir, podconfig.SecuredPatch))...))
+		s.Say("to apply the patch: %s", shell.Join(d.manifest.PatchCommand(filepath.Join(d.dir, podconfig.SecuredPatch))...))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/internal/podconfig"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -222,12 +223,12 @@ func (w patchWriter) writeManagementAPI() error {
 	}
 
 	script := filepath.Join(w.dir, managementScript)
-	if err := writeOwnFile(script, header+".\n"+w.manifest.ManagementScript(cli.ShellWords), 0o600); err != nil {
+	if err := writeOwnFile(script, header+".\n"+w.manifest.ManagementScript(shell.Join), 0o600); err != nil {
 		return err
 	}
 
 	w.Say("warning: the management API stays open. Afterwards `%s` closes it, but stops the data centre for that "+
-		"(docs/guides/kubernetes.md#close-the-management-api)", cli.ShellWords("sh", script))
+		"(docs/guides/kubernetes.md#close-the-management-api)", shell.Join("sh", script))
 	return nil
 }
 
@@ -273,11 +274,11 @@ func (d *destination) advise(m api.Migration) api.Migration {
 	}
 
 	file := filepath.Join(d.dir, podconfig.PatchFile(m.Passes[running].Number, m.Back))
-	command := cli.ShellWords(d.manifest.PatchCommand(file)...)
+	command := shell.Join(d.manifest.PatchCommand(file)...)
 
 	// The operator never finishes a patch that has broken a pod, and pass 0 and the way back must mend that.
 	if wait := d.manifest.WaitCommand(); wait != nil && !m.Back && m.Passes[running].Number > 0 {
-		command = cli.ShellWords(wait...) + " && " + command
+		command = shell.Join(wait...) + " && " + command
 	}
 
 	m.Awaits = slices.Clone(m.Awaits)

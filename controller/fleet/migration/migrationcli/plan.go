@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -59,9 +60,9 @@ func startLine(r api.MigrationBody, p api.MigrationPlan) string {
 	}
 
 	if isSecure {
-		return cli.ShellWords(words...)
+		return shell.Join(words...)
 	}
-	return cli.ShellWords(words...) + " --reason '…' --plan " + p.PlanHash[:16]
+	return shell.Join(words...) + " --reason '…' --plan " + p.PlanHash[:16]
 }
 
 func readPlan(s *cli.Session, r api.MigrationBody) (p api.MigrationPlan, raw json.RawMessage, err error) {

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -108,7 +109,7 @@ func undo(s *cli.Session, m *api.Migration) (raw json.RawMessage, err error) {
 	}
 
 	s.Say("undoing %s", resource.Last(m.Name))
-	again := commandFor(*m, "rollback") + " " + cli.ShellWords("--all", "--reason", s.Reason)
+	again := commandFor(*m, "rollback") + " " + shell.Join("--all", "--reason", s.Reason)
 	err = follow(s, m, &raw, again, func(api.Migration) bool { return false }, &destination{})
 	return raw, err
 }

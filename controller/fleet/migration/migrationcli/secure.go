@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/internal/duration"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -75,7 +76,7 @@ func Secure(a *cli.App) *cobra.Command {
 
 func (x *securing) again() string {
 	words := []string{"csm", "cluster", "secure", resource.Last(x.cluster)}
-	return cli.ShellWords(x.withFlags(words, "context", "tenant", "passwords", "superuser", "password-file", "manifest", "out-dir")...)
+	return shell.Join(x.withFlags(words, "context", "tenant", "passwords", "superuser", "password-file", "manifest", "out-dir")...)
 }
 
 // withFlags appends those of the named flags that the user has given.

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/internal/podconfig"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -229,8 +230,8 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 			}
 		}
 		if stateOf(result.Stages, "encryption") == "done" {
-			shell := x.withFlags([]string{"csm", "db", "shell", "-c", id, "--passwords", x.file}, "context", "tenant")
-			out.add("To open cqlsh: %s", cli.ShellWords(shell...))
+			words := x.withFlags([]string{"csm", "db", "shell", "-c", id, "--passwords", x.file}, "context", "tenant")
+			out.add("To open cqlsh: %s", shell.Join(words...))
 		}
 		out.add("Move the passwords in %s to a safe place. CSM has no copy.", x.file)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -97,7 +98,7 @@ func describeSigner(s api.Signer) string {
 	for _, name := range s.AllowNames {
 		words = append(words, "--allow-name", name)
 	}
-	return cli.ShellWords(words...)
+	return shell.Join(words...)
 }
 
 func writeRequests(dir, ca string, all []api.SignerOrder) (note string, _ error) {

@@ -9,20 +9,12 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // maxOutput is how many bytes are kept from the end of a command's output.
 const maxOutput = 1024
-
-// shellQuote joins words into a command line for the user's login shell.
-func shellQuote(words []string) string {
-	quoted := make([]string, len(words))
-	for i, w := range words {
-		quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-	}
-	return strings.Join(quoted, " ")
-}
 
 // Script returns the command that runs a fixed shell script. The arguments become $1 and so on, so the shell never runs
 // them as code.
@@ -83,7 +75,7 @@ func (c *Client) Start(words ...string) (_ *Command, err error) {
 	if cmd.Stdout, err = cmd.session.StdoutPipe(); err != nil {
 		return nil, err
 	}
-	if err := cmd.session.Start(shellQuote(words)); err != nil {
+	if err := cmd.session.Start(shell.JoinQuoted(words...)); err != nil {
 		return nil, c.Lost(err)
 	}
 	return cmd, nil

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -82,7 +83,7 @@ func TestAHostNeedsAnAddressAndAKey(t *testing.T) {
 
 func TestWordsStayTextInAShell(t *testing.T) {
 	words := []string{"a b", "it's", `"$HOME"`, "$(echo x); #", "`echo x`", `\`, "*", ""}
-	out, err := exec.Command("sh", "-c", shellQuote(Script(`printf '%s|' "$@"`, words...))).Output()
+	out, err := exec.Command("sh", "-c", shell.JoinQuoted(Script(`printf '%s|' "$@"`, words...)...)).Output()
 	if err != nil || string(out) != strings.Join(words, "|")+"|" {
 		t.Errorf("%q, %v", out, err)
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -32,7 +32,7 @@ func (d Deps) sealConditions() (out []health.Condition) {
 	if program, path := d.Keeper.KEK.UnsafeProgram(); program != "" {
 		out = append(out, sealProgramUnsafe.On(resource.Controller(name),
 			"another user of %s can change %s, and so get the key of the seal's program %s", name, path, program).
-			Do(fmt.Sprintf("on %s, run `chown root %[2]s && chmod go-w %[2]s`, and check that the program is unchanged", name, cli.ShellWords(path))))
+			Do(fmt.Sprintf("on %s, run `chown root %[2]s && chmod go-w %[2]s`, and check that the program is unchanged", name, shell.Join(path))))
 	}
 	return out
 }

@@ -10,7 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
+
+	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
 
 // Version is the version of Vault that the tests install.
@@ -24,17 +25,13 @@ var program = sync.OnceValues(func() (string, error) {
 		return "", fmt.Errorf("finding the module: %w", err)
 	}
 	tools := filepath.Join(strings.TrimSpace(string(out)), "build", "tools")
-	if err := os.MkdirAll(tools, 0o755); err != nil {
-		return "", err
-	}
-	lock, err := os.OpenFile(filepath.Join(tools, "vault.lock"), os.O_CREATE|os.O_RDWR, 0o600)
+
+	unlock, err := process.Lock(filepath.Join(tools, "vault.lock"))
 	if err != nil {
 		return "", err
 	}
-	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return "", fmt.Errorf("waiting for another installation: %w", err)
-	}
+	defer unlock()
+
 	path := filepath.Join(tools, "vault-"+Version)
 	if _, err := os.Stat(path); err == nil {
 		return path, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -50,7 +51,7 @@ func ruleAsFlags(r api.ChannelRule) string {
 			words = append(words, flags[i], value)
 		}
 	}
-	return cli.ShellWords(words...)
+	return shell.Join(words...)
 }
 
 func rules(a *cli.App) *cobra.Command {
