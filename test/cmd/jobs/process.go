@@ -45,6 +45,11 @@ func startProcess(ctx context.Context, j job, env []string, log *os.File, isolat
 	c.Env = append(c.Environ(), env...)
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 
+	// These tests spend a quarter of their time on garbage. Scenarios run real programs, which keep the default.
+	if j.isInProcess() {
+		c.Env = append(c.Env, "GOGC=400")
+	}
+
 	// SIGQUIT makes a Go program print its stacks.
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGQUIT) }
 	c.WaitDelay = 5 * time.Second

@@ -39,6 +39,9 @@ func (j job) isAmong(names []string) bool { return slices.Contains(names, cmp.Or
 // isQuiet leaves out the scenarios in the folder of a quiet job, which wait for a Cassandra or a compiler.
 func (j job) isQuiet() bool { return slices.Contains(quietJobs, j.name) }
 
+// isInProcess reports whether the job has the quick tests of a package.
+func (j job) isInProcess() bool { return j.name == j.folder && !isScenarioFolder(j.folder) }
+
 // expectedLoad is the number of cores that a job kept busy in its last run. One that has no measurement counts as one core.
 func (e entry) expectedLoad() float64 {
 	if e.Processor == 0 || e.Result != passed {
@@ -99,7 +102,8 @@ func takeTurns(a, b job) bool {
 	return slices.ContainsFunc(turnTakers, func(group []string) bool { return a.isAmong(group) && b.isAmong(group) })
 }
 
-// order puts the quiet jobs first, because they need an empty machine. Those that failed follow, and then the longest.
+// order puts the quiet jobs first, because they need an empty machine. Those that failed follow, then those that take turns,
+// whose chain is long, and then the longest.
 func (r record) order(jobs []job) {
 	rank := func(j job) int {
 		switch result := r[j.name].Result; {
@@ -107,8 +111,10 @@ func (r record) order(jobs []job) {
 			return 0
 		case result != passed && result != "":
 			return 1
+		case takeTurns(j, j):
+			return 2
 		}
-		return 2
+		return 3
 	}
 
 	slices.SortStableFunc(jobs, func(a, b job) int {
@@ -121,8 +127,7 @@ func (r record) expectedSeconds(j job) int {
 		return e.Seconds
 	}
 
-	isInProcess := j.name == j.folder && !isScenarioFolder(j.folder)
-	if isInProcess {
+	if j.isInProcess() {
 		return 0
 	}
 	return unknownSeconds
