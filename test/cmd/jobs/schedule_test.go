@@ -58,12 +58,15 @@ func TestAFullMachineTakesOnlyAJobForEachCore(t *testing.T) {
 	}
 }
 
-func TestQuietJobsGoFirstThenFailedOnesThenTheLongest(t *testing.T) {
+func TestQuietJobsGoFirstThenFailedOnesThenTurnTakersThenTheLongest(t *testing.T) {
 	results := record{"short": {Result: passed, Seconds: 5}, "long": {Result: passed, Seconds: 900}, "hung": {Result: timedOut}}
-	jobs := []job{{name: "new/package", folder: "new/package"}, {name: "short"}, {name: "new-drill"}, {name: "long"}, {name: "hung"}, {name: "drill-hsm"}}
+	jobs := []job{{name: "new/package", folder: "new/package"}, {name: "short"}, {name: "new-drill"}, {name: "long"}, {name: "hung"},
+		{name: "test-kms"}, {name: "drill-hsm"}}
 
 	results.order(jobs)
-	if got, want := names(jobs), []string{"drill-hsm", "hung", "long", "new-drill", "short", "new/package"}; !slices.Equal(got, want) {
+
+	want := []string{"drill-hsm", "hung", "test-kms", "long", "new-drill", "short", "new/package"}
+	if got := names(jobs); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

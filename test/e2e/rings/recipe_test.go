@@ -127,13 +127,10 @@ func (e *deployment) withoutNames(n *ring.Node) {
 
 // TestARingOfTheKnownRecipeIsAdoptedAndRenewedUnderLoad is the way of most rings to CSM, from the first look to a renewal.
 func TestARingOfTheKnownRecipeIsAdoptedAndRenewedUnderLoad(t *testing.T) {
+	tier.Full(t)
+
 	for _, size := range []int{1, 2, 3} {
-		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
-			if size != 2 {
-				tier.Full(t)
-			}
-			adoptAndRenew(t, size)
-		})
+		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) { adoptAndRenew(t, size) })
 	}
 }
 

@@ -144,6 +144,7 @@ func (w *world) backUpAndRestore() {
 		return
 	}
 	w.backup = w.csm.Log.Snapshot(w.t)
+	certified := slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return !h.agent.hasStore() })
 
 	w.after(time.Minute, func() {
 		w.logf("the controllers are restored")
@@ -156,6 +157,7 @@ func (w *world) backUpAndRestore() {
 		w.csm.Log.Must(w.t, &clusterv1.SettleRestore{})
 
 		for _, h := range w.hosts {
+			h.agent.store.isForgotten = h.agent.store.isForgotten || !slices.Contains(certified, h)
 			if h.agent.stream = ""; h.agent.runner != nil {
 				w.observe(h)
 				w.report(h)

@@ -26,6 +26,8 @@ type store struct {
 	claimed   time.Time
 	moving    uint64
 	isRenewal bool
+	// isForgotten is set while the controllers, restored from an older backup, know no certificate of this store.
+	isForgotten bool
 }
 
 func (a *agent) hasStore() bool { return a != nil && a.store.leaf != nil }
@@ -96,7 +98,7 @@ func (w *world) completeMove(h *host, isRenewal bool) {
 
 	leaf := certificate.Fingerprint(issued.Leaf())
 	previous := *s
-	s.leaf, s.generation = leaf[:], s.moving
+	s.leaf, s.generation, s.isForgotten = leaf[:], s.moving, false
 
 	result := &agentv1.ReportMoveRequest{Claim: claim, Outcome: agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN, AfterSha256: s.leaf}
 	if isRenewal {
@@ -120,6 +122,13 @@ func (w *world) prove(h *host, claim string) []*agentv1.Proof {
 	request := &agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: []*agentv1.Port{port}, LeafSha256: a.store.leaf}
 	tasks, prober, err := w.csm.Fleet.RequestProofs(w.ctx, caller, request, func(_, controller string) bool { return controller != "" })
 	w.must(err)
+
+	// Like the real agent, it relies on its own handshake if no neighbour can be asked.
+	isKnownNeighbour := func(x *host) bool { return x != h && x.agent.hasStore() && !x.agent.store.isForgotten }
+	lacksNeighbours := len(w.hosts) > 1 && !slices.ContainsFunc(w.hosts, isKnownNeighbour)
+	if prober == "" && lacksNeighbours {
+		return []*agentv1.Proof{proof}
+	}
 
 	at := slices.IndexFunc(w.hosts, func(x *host) bool { return !x.isLost && x.agent != nil && x.agent.Node == prober })
 	if at < 0 && !slices.ContainsFunc(w.hosts, func(x *host) bool { return x.running == nil || x.agent.stream == "" || !x.agent.hasStore() }) {
