@@ -104,7 +104,12 @@ func (s FileSealer) Open(sealed, aad []byte) (Secret, error) {
 		return Secret{}, err
 	}
 	defer key.Zero()
-	return gcmOpen(key.bytes(), sealed, aad)
+
+	plain, err := gcmOpen(key.bytes(), sealed, aad)
+	if fault.HasReason(err, "wrong-kek-seal") {
+		return Secret{}, errWrongSeal("the key encryption key sealed with " + s.Path)
+	}
+	return plain, err
 }
 
 func (s FileSealer) readKey() (Secret, error) {

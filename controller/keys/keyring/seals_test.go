@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -44,4 +45,18 @@ func TestAnySealOpensTheKeyAndOneIsReplacedByNamingBothOnce(t *testing.T) {
 	same(keyring.LoadKEK(dir, young))
 	_, err = keyring.LoadKEK(dir, old)
 	wantReason(t, err, "wrong-sealer")
+}
+
+func TestAChangedMasterKeyIsNamedByItsPath(t *testing.T) {
+	seal := keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")}
+	sealed, err := seal.Seal(keyring.NewSecret([]byte("key")), nil)
+	must(t, err)
+	must(t, os.WriteFile(seal.Path, bytes.Repeat([]byte{1}, 32), 0o600))
+
+	_, err = seal.Open(sealed, nil)
+
+	wantReason(t, err, "wrong-kek-seal")
+	if !strings.Contains(err.Error(), seal.Path) {
+		t.Errorf("got %q, want the path %s in it", err, seal.Path)
+	}
 }
