@@ -23,6 +23,7 @@ const testPrograms = "build/test-jobs"
 var prerequisites = map[string][]string{
 	"drill-":                  {"make", "programs"},
 	"test/e2e/integrations":   {"make", "sdks"},
+	"test/e2e/packages":       {"make", "packages"},
 	"test/interop/kubernetes": {"test/setup.sh", "kubernetes"},
 }
 
@@ -38,6 +39,10 @@ func (r *runner) build(ctx context.Context, jobs []job) error {
 		if err := r.prepare(ctx, command...); err != nil {
 			return err
 		}
+	}
+
+	if r.isFullTier { // or each scenario of the packages would compress them again
+		r.env = append(r.env, "CSM_TEST_PACKAGES=built")
 	}
 
 	if len(foldersOf(jobs)) == 0 {
