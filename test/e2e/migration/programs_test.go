@@ -10,12 +10,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/gobuild"
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
@@ -23,7 +26,7 @@ import (
 
 const repository = "../../.."
 
-func TestAClusterThatTheLatestReleaseSecuredSurvivesTheUpgrade(t *testing.T) {
+func TestASecuredClusterSurvivesTheUpgrade(t *testing.T) {
 	tier.Full(t)
 	old, err := released.Latest.Programs(t.Context(), repository)
 	if err != nil {
@@ -70,6 +73,7 @@ func TestTheControllerAndAgentForARM64RenewACertificate(t *testing.T) {
 	config := s.clientTLS()
 
 	s.replaceController(emulated)
+	s.serveHelpers(filepath.Join(emulated, "csm-agent"), s.Agents[0].Config)
 	s.replaceAgents(emulated)
 	s.renewAll(config)
 }
@@ -96,6 +100,22 @@ func emulateARM64(t *testing.T, packages ...string) string {
 		}
 	}
 	return scripts
+}
+
+// serveHelpers starts the agent's helpers from sockets, as its package does. An emulated agent cannot start itself.
+func (s system) serveHelpers(agent, config string) {
+	s.t.Helper()
+	dir := s.t.TempDir()
+
+	for name, command := range map[string]string{"RELOAD": "helper", "LINKS": "helper links", "RESTART": "helper restart"} {
+		socket := filepath.Join(dir, name)
+		args := slices.Concat([]string{"--accept", "--inetd", "--listen", socket, agent}, strings.Fields(command), []string{"--config", config})
+
+		listener, err := process.Start(process.Spec{Name: command, Path: "systemd-socket-activate", Args: args, Log: socket + ".log"})
+		s.must(err)
+		s.t.Cleanup(listener.Kill)
+		s.t.Setenv("CSM_"+name+"_SOCKET", socket)
+	}
 }
 
 func (s system) replaceController(bin string) {

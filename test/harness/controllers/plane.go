@@ -327,6 +327,12 @@ func (p *Plane) admit(ctx context.Context, c *Controller) error {
 // wait until n controllers vote.
 func (p *Plane) wait(ctx context.Context, n int) error {
 	return Eventually(ctx, 2*time.Minute, func() error {
+		for _, c := range p.Controllers {
+			if c.process != nil && !c.Running() {
+				return fmt.Errorf("%s has ended: %s", c.Name, c.process.Tail(5))
+			}
+		}
+
 		var list struct {
 			Items []struct {
 				Voter     bool
@@ -335,11 +341,6 @@ func (p *Plane) wait(ctx context.Context, n int) error {
 		}
 		if err := p.API.Do(ctx, http.MethodGet, "/v1/system/controllers", nil, &list); err != nil {
 			return err
-		}
-		for _, c := range p.Controllers {
-			if c.process != nil && !c.Running() {
-				return fmt.Errorf("%s has ended: %s", c.Name, c.process.Tail(5))
-			}
 		}
 		voters, there := 0, 0
 		for _, m := range list.Items {
