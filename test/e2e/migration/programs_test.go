@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,8 +47,7 @@ func TestASecuredClusterSurvivesTheUpgrade(t *testing.T) {
 	// The order is that of docs/guides/upgrading.md.
 	s.Bin = programs.Dir(t)
 	s.replaceController(s.Bin)
-	const finalize = "system finalize-upgrade --reason test"
-	s.succeeds(finalize + " --wait --plan " + s.hashOf(finalize+" --dry-run"))
+	s.finalizeUpgrade()
 	s.replaceAgents(s.Bin)
 
 	s.renewAll(config)
@@ -126,6 +126,17 @@ func (s system) replaceController(bin string) {
 	c.Use(bin)
 	s.must(c.Start())
 	s.must(s.Plane.Ready(s.ctx))
+}
+
+func (s system) finalizeUpgrade() {
+	s.t.Helper()
+	out, err := s.Command(s.ctx, "system", "finalize-upgrade", "--reason", "test", "--dry-run").CombinedOutput()
+	plan := regexp.MustCompile(`--plan [0-9a-f]+`).Find(out)
+	if err != nil || plan == nil {
+		s.t.Fatalf("the dry run: got %s and the error %v, want the hash of a plan", out, err)
+	}
+
+	s.succeeds("system finalize-upgrade --reason test --wait " + string(plan))
 }
 
 func (s system) replaceAgents(bin string) {
