@@ -212,8 +212,8 @@ model: setup ## search the models of install and rotation, the largest too; prin
 test-pipelines: ## the GitHub Action, the GitLab component and the Jenkins step against a real controller, and actionlint
 	CSM_TEST_FULL=1 $(GO) test -timeout 20m -count=1 ./test/interop/pipelines
 
-mutants: ## take each gate of the code out in turn: the tests of its package must notice
-	CSM_TEST_MUTANTS=all $(GO) test -timeout 4h -count=1 -v ./test/model/mutants
+mutants: ## take each gate of the code out in turn: the tests of its package must notice (UPDATE=1 saves which test did)
+	CSM_TEST_MUTANTS=all $(TEST) -timeout 4h -count=1 -v ./test/model/mutants $(if $(UPDATE),-update)
 
 test-full: job-runner $(if $(LIST),,setup) ## every test and drill, continuing the last run (hours; root). MINUTES=60, ONLY=rings,drill, SINCE=main or SHARD=2/6 choose a part; LIST=1 only lists
 	@exec $(JOBS) -minutes '$(or $(MINUTES),0)' -shard '$(SHARD)' -since '$(SINCE)'
