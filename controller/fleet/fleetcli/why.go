@@ -7,12 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Why is the command why.
@@ -63,7 +65,23 @@ func explainNode(s *cli.Session, arg string) error {
 			text += fmt.Sprintf("  do:  %s\n", c.Remedy)
 		}
 	}
+
+	if n.Why != nodehealth.AllWell && !s.Machine() {
+		text += describeClusterErrors(s, resource.Parent(name))
+	}
 	return s.Print(ui.View{Object: raw, Prose: true, Text: text})
+}
+
+// describeClusterErrors lists the errors of the cluster itself. Some make the controllers refuse a node's next certificate.
+func describeClusterErrors(s *cli.Session, cluster string) (text string) {
+	for _, sum := range ReadSummaries(s.Cmd.Context(), s, cluster) {
+		for _, f := range sum.Findings {
+			if f.Resource == cluster && f.Severity == "critical" {
+				text += fmt.Sprintf("error in its cluster: %s\n  do:  %s\n", f.Message, f.Next)
+			}
+		}
+	}
+	return text
 }
 
 // problemsOf returns a node's conditions, and then those findings of its agent that are not among them.

@@ -102,6 +102,7 @@ func TestANodeThatCannotOrderIsAProblemAtOnce(t *testing.T) {
 		n.wantText(n.finding("order-impossible").Next, remedy)
 		n.prints(0, "ca orders corp", remedy)
 		n.prints(0, "node get prod/n1", "csm ca orders corp")
+		n.prints(0, "why prod/n1", remedy)
 		if n.ordersNow() {
 			t.Errorf("%s: got an order, want none", remedy)
 		}
@@ -154,6 +155,7 @@ func TestARestoreDoesNotTakeTheCompanysCAAway(t *testing.T) {
 		n.prints(0, "backup review", "named after the backup", "csm cluster set-cql-ca prod")
 		n.confirms("backup resume")
 		n.wantCondition("cql-ca-forgotten", "critical")
+		n.prints(0, "why prod/n1", "csm cluster set-cql-ca prod")
 		if err := claim(); !fault.HasReason(err, "cql-ca-since-backup") {
 			t.Errorf("%s: before the choice: got %v, want a refusal", choice, err)
 		}
