@@ -48,7 +48,13 @@ func (c *leaping) Now() time.Time {
 	return c.Clock.Now().Add(c.ahead)
 }
 
-func (c *leaping) NewTimer(d time.Duration) clockwork.Timer { return c.Clock.NewTimer(d / 100) }
+// NewTimer leaves a rollback its whole time, because that writes real files.
+func (c *leaping) NewTimer(d time.Duration) clockwork.Timer {
+	if d == install.BackGrace {
+		return c.Clock.NewTimer(d)
+	}
+	return c.Clock.NewTimer(d / 100)
+}
 
 func (c *leaping) leap(d time.Duration) {
 	c.mu.Lock()
