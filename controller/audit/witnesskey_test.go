@@ -78,3 +78,14 @@ func TestAKeyThatAnotherStateSealedIsReplaced(t *testing.T) {
 		t.Errorf("got %d keys, want 2", len(verifiers))
 	}
 }
+
+func TestAnUnreadableKeyIsReportedAndNotReplaced(t *testing.T) {
+	s := withKeyring(t, t.TempDir())
+	s.Upgrade(t)
+	s.must(os.Mkdir(filepath.Join(s.witness.Dir, "key"), 0o700))
+
+	const want = "read the audit signing key"
+	if err := s.witness.Cosign(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
