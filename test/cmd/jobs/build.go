@@ -19,30 +19,32 @@ import (
 // testPrograms holds the compiled tests of all tiers.
 const testPrograms = "build/test-jobs"
 
-// prerequisites are what the jobs of the full tier need beside `make setup`, by the start of their names.
-var prerequisites = map[string][]string{
-	"drill-":                  {"make", "programs"},
-	"test/e2e/integrations":   {"make", "sdks"},
-	"test/e2e/packages":       {"make", "packages"},
-	"test/interop/kubernetes": {"test/setup.sh", "kubernetes"},
+// prerequisites are what the jobs of the full tier need beside `make setup`.
+var prerequisites = []struct {
+	// prefix begins the names of the jobs that need the command. env tells them that it has run.
+	prefix       string
+	command, env []string
+}{
+	{prefix: "drill-", command: []string{"make", "programs"}},
+	{prefix: "test/e2e/integrations", command: []string{"make", "sdks"}},
+	{prefix: "test/e2e/packages", command: []string{"make", "packages"}, env: []string{"CSM_TEST_PACKAGES=built"}},
+	{prefix: "test/interop/kubernetes", command: []string{"test/setup.sh", "kubernetes"}},
 }
 
 // build compiles the programs and the tests, and completes the command of each test.
 func (r *runner) build(ctx context.Context, jobs []job) error {
 	began := time.Now()
 
-	for prefix, command := range prerequisites {
-		isNeeded := r.isFullTier && slices.ContainsFunc(jobs, func(j job) bool { return strings.HasPrefix(j.name, prefix) })
+	for _, p := range prerequisites {
+		isNeeded := r.isFullTier && slices.ContainsFunc(jobs, func(j job) bool { return strings.HasPrefix(j.name, p.prefix) })
 		if !isNeeded {
 			continue
 		}
-		if err := r.prepare(ctx, command...); err != nil {
+
+		if err := r.prepare(ctx, p.command...); err != nil {
 			return err
 		}
-	}
-
-	if r.isFullTier { // or each scenario of the packages would compress them again
-		r.env = append(r.env, "CSM_TEST_PACKAGES=built")
+		r.env = append(r.env, p.env...)
 	}
 
 	if len(foldersOf(jobs)) == 0 {
