@@ -18,6 +18,8 @@ const (
 	tick = 500 * time.Millisecond
 	// retryAfter is the least pause after a task that could not finish.
 	retryAfter = 5 * time.Second
+	// ringDownPause is short, so that the warning about a ring ends with its restart. A node that is down does no work for it.
+	ringDownPause = 2 * time.Second
 )
 
 // task is one kind of work on one cluster. Tasks run side by side, so that neither a dead ring nor a large file delays a
@@ -43,7 +45,7 @@ var taskKinds = map[string]taskKind{
 	Ending:   {(*Service).drop, tick},
 	dropped:  {(*Service).prove, tick},
 	"expire": {(*Service).expire, tick},
-	"survey": {(*Service).Survey, 30 * time.Second},
+	"survey": {(*Service).survey, 30 * time.Second},
 	"follow": {(*Service).follow, 30 * time.Second},
 	"groups": {(*Service).SyncGroups, time.Minute},
 
@@ -141,6 +143,9 @@ func (s *Service) runTask(ctx context.Context, t task) time.Duration {
 	err := s.Attempt(ctx, t.String(), func() error { return kind.run(s, ctx, t.cluster) })
 	if err == nil {
 		return kind.pause
+	}
+	if errors.Is(err, errRingDown) {
+		return ringDownPause
 	}
 	if !errors.Is(err, errUnfinished) && ctx.Err() == nil {
 		s.Logger.Warn("failed to update database roles; will retry", "cluster", t.cluster, "task", t.kind, "error", err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -19,19 +20,33 @@ import (
 // usePrecision keeps a busy role from causing a write at each survey.
 const usePrecision = 5 * time.Minute
 
+// errRingDown means that a survey has recorded that it cannot reach the ring.
+var errRingDown = errors.New("the ring does not answer")
+
 // Survey records the settings of a ring, the roles in use, and drift. A ring that cannot be read is a result, not an error.
 func (s *Service) Survey(ctx context.Context, cluster string) error {
+	if err := s.survey(ctx, cluster); !errors.Is(err, errRingDown) {
+		return err
+	}
+	return nil
+}
+
+func (s *Service) survey(ctx context.Context, cluster string) error {
 	c, err := s.Connection(ctx, cluster)
 	if err != nil {
 		return err
 	}
 	status, used := c.Status, map[string]bool{}
 	status.Problem, status.LoginRefused = "", false
-	if err := s.inspect(ctx, cluster, &status, used); ctx.Err() != nil {
+
+	problem := s.inspect(ctx, cluster, &status, used)
+	if ctx.Err() != nil {
 		return ctx.Err()
-	} else if err != nil {
-		status.Problem, status.LoginRefused = clip.Ellipsis(describe(err), maxProblem), ringdb.WrongPassword(err)
 	}
+	if problem != nil {
+		status.Problem, status.LoginRefused = clip.Ellipsis(describe(problem), maxProblem), ringdb.WrongPassword(problem)
+	}
+
 	uses, err := s.LastUses(ctx, cluster)
 	if err != nil {
 		return err
@@ -48,6 +63,10 @@ func (s *Service) Survey(ctx context.Context, cluster string) error {
 		if err := s.propose(ctx, cluster, systemActor, command); err != nil {
 			return err
 		}
+	}
+
+	if ringdb.Unreachable(problem) {
+		return errRingDown
 	}
 	return nil
 }

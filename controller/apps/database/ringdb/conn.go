@@ -154,5 +154,8 @@ func (c *Conn) explain(err error) error {
 // Refused reports whether Cassandra rejected one statement, so that others may still succeed.
 func Refused(err error) bool { return fault.HasReason(err, "ring-refused") }
 
+// Unreachable reports whether a node did not answer at all.
+func Unreachable(err error) bool { return fault.HasReason(err, reasonBroken) }
+
 // LacksReplicas reports whether a node answered, but could not reach enough replicas.
 func LacksReplicas(err error) bool { return fault.HasReason(err, reasonUnavailable) }

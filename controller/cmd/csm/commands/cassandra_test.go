@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/internal/cql"
 	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -20,6 +21,7 @@ import (
 type cassandra struct {
 	mu    sync.Mutex
 	roles map[string]*cassandraRole
+	agent *resttest.Agent
 }
 
 type cassandraRole struct {
@@ -46,6 +48,7 @@ func (u user) startCassandra() *cassandra {
 	a.Instance.RpcAddress, a.Instance.NativePort = address.Addr().String(), uint32(address.Port())
 	a.Instance.Authenticator, a.Store.LeafSha256 = "PasswordAuthenticator", sum[:]
 	a.Report()
+	c.agent = a
 	return c
 }
 

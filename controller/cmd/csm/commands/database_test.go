@@ -53,6 +53,32 @@ func TestRolesAreAppliedRepairedAndDropped(t *testing.T) {
 	}
 }
 
+func TestTheWarningAboutARingEndsSoonAfterItsRestart(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	node := u.startCassandra().agent
+	u.env["CSM_CLUSTER"] = "prod"
+	u.prints(0, "db connect")
+
+	const warning, closedPort = "cannot reach Cassandra", 1
+	port := node.Instance.NativePort
+	node.Instance.NativePort = closedPort
+	node.Report()
+	u.w.StartLoop("update database roles")
+	u.awaits("db status", warning)
+
+	node.Instance.NativePort = port
+	node.Report()
+
+	const step, want = 100 * time.Millisecond, 20 * time.Second
+	for waited := time.Duration(0); strings.Contains(u.run("db", "status").out, warning); waited += step {
+		if waited > want {
+			t.Fatalf("got the warning after %s, want it gone before the next regular survey", want)
+		}
+		u.w.Log.Clock.Advance(step)
+	}
+}
+
 func TestAnExistingRoleIsAdoptedAndConfirmationsNameWhoLosesAccess(t *testing.T) {
 	t.Parallel()
 	u, ring := withDatabase(t)
