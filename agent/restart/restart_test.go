@@ -3,6 +3,7 @@
 package restart_test
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"os"
@@ -33,16 +34,39 @@ type node struct {
 	runner  *restart.Runner
 	view    restart.View
 	process cassandra.Process
-	ended   chan struct{}
+	// mayEnd lets the runner see the end of a hook, and ended tells that it can.
+	mayEnd, ended chan struct{}
+}
+
+// heldHost keeps the result of a hook from the runner until endHook, so that no test races with the hook.
+type heldHost struct {
+	restart.Site
+	mayEnd, testEnded <-chan struct{}
+}
+
+func (h heldHost) Restart(ctx context.Context) error {
+	err := h.Site.Restart(ctx)
+
+	select {
+	case <-h.mayEnd:
+	case <-h.testEnded:
+	}
+	return err
+}
+
+func (n *node) endHook() {
+	n.mayEnd <- struct{}{}
+	<-n.ended
 }
 
 func newNode(t *testing.T, yaml, hook string) *node {
 	dir := t.TempDir()
 	stores := filepath.Join(dir, `my "tls" #1`)
-	n := &node{t: t, dir: dir, ended: make(chan struct{}, 2), Site: restart.Site{Config: filepath.Join(dir, "cassandra.yaml"), StoreFolder: stores,
+	n := &node{t: t, dir: dir, Site: restart.Site{Config: filepath.Join(dir, "cassandra.yaml"), StoreFolder: stores,
 		Read: cassandra.Options{Roots: []string{stores}, Proc: dir, WorkDir: dir}, ManageYAML: true, Hook: filepath.Join(dir, "hook"), Timeout: time.Minute}}
 	n.must(os.Mkdir(stores, 0o700), os.Chmod(dir, 0o700), os.Chmod(filepath.Dir(dir), 0o700), os.WriteFile(n.Config, []byte(yaml), 0o640),
 		os.WriteFile(n.Hook, []byte("#!/bin/sh\necho >> \"$0.calls\"\n"+hook), 0o700))
+	n.mayEnd, n.ended = make(chan struct{}), make(chan struct{}, 2)
 	n.view = restart.View{Now: time.Now(), Informed: true, Isolated: func() string { return "" }}
 	n.startAgent()
 	n.startCassandra("1")
@@ -57,7 +81,8 @@ func (n *node) must(errs ...error) {
 }
 
 func (n *node) startAgent() {
-	n.runner = restart.Open(restart.Options{Site: n.Site, Host: n.Site, Dir: n.dir, Logger: slog.New(slog.DiscardHandler),
+	host := heldHost{n.Site, n.mayEnd, n.t.Context().Done()}
+	n.runner = restart.Open(restart.Options{Site: n.Site, Host: host, Dir: n.dir, Logger: slog.New(slog.DiscardHandler),
 		Wake: func() { n.ended <- struct{}{} }})
 }
 
@@ -174,13 +199,13 @@ func TestAnIsolatedNodeIsRestoredBeforeTheTimeout(t *testing.T) {
 	n.firstPass()
 	n.giveLeave()
 	n.expect("RESTARTING", "")
-	<-n.ended
+	n.endHook()
 	n.startCassandra("2")
 	n.view.Isolated = func() string { return "alone" }
 	n.expect("RESTARTING", "alone")
 	n.view.Now = n.view.Now.Add(61 * time.Second)
 	n.expect("RESTORING", "did not find its ring within 1m0s: alone")
-	<-n.ended
+	n.endHook()
 }
 
 func TestAStepWaitsForStoresLeaveAndTheRing(t *testing.T) {
@@ -197,7 +222,7 @@ func TestAStepWaitsForStoresLeaveAndTheRing(t *testing.T) {
 	n.expect("READY", "") // the leave has expired
 	n.giveLeave()
 	n.expect("RESTARTING", "")
-	<-n.ended
+	n.endHook()
 	n.startAgent()
 	n.expect("RESTARTING", "previous Cassandra process")
 	n.startCassandra("2")
@@ -216,11 +241,11 @@ func TestANodeThatDoesNotComeBackGetsItsOldFile(t *testing.T) {
 	n.giveLeave()
 	n.expect("RESTARTING", "")
 	edited := n.yaml()
-	<-n.ended
+	n.endHook()
 	n.startCassandra("")
 	n.view.Now = n.view.Now.Add(2 * time.Minute)
 	n.expect("RESTORING", "not back within 1m0s: Cassandra is not running")
-	<-n.ended
+	n.endHook()
 	n.startCassandra("2")
 	n.expect("FAILED", "and Cassandra runs with it")
 	if n.yaml() != head || n.hookCalls() != 2 {
@@ -243,7 +268,7 @@ func TestAHookThatFailsOrHangsLeavesARunningNodeAsItWas(t *testing.T) {
 		n.firstPass()
 		n.giveLeave()
 		n.expect("RESTARTING", "")
-		<-n.ended
+		n.endHook()
 		if n.expect("FAILED", detail); n.yaml() != head {
 			t.Errorf("%s: the file is\n%s", hook, n.yaml())
 		}

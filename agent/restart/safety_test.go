@@ -33,7 +33,7 @@ func TestAFailedStepDoesNotRestoreARevertedFile(t *testing.T) {
 	n.must(os.WriteFile(n.Config, []byte(withoutLogins), 0o640))
 	n.giveLeave()
 	n.expect("RESTARTING", "")
-	<-n.ended
+	n.endHook()
 
 	if n.expect("FAILED", ""); !n.look().Settings().HasLogins() {
 		t.Errorf("got\n%s\nwant a file with logins", n.yaml())
@@ -59,7 +59,7 @@ func TestACassandraThatDiesAtItsStartFailsTheStepAtOnce(t *testing.T) {
 		n.must(os.WriteFile(n.view.LogFile, []byte(earlier), 0o600))
 		n.giveLeave()
 		n.expect("RESTARTING", "")
-		<-n.ended
+		n.endHook()
 
 		n.must(os.WriteFile(n.view.LogFile, []byte(earlier+c.log), 0o600))
 		for _, id := range c.processes {

@@ -39,7 +39,7 @@ func restartedAfter(t *testing.T, clients map[string]int, results ...selfcheck.R
 
 	n.checked(time.Second, clients, results...)
 	n.expect("RESTARTING", "")
-	<-n.ended
+	n.endHook()
 	n.startCassandra("2")
 	n.expect("RESTARTING", "checking that Cassandra does its job")
 	return n
@@ -58,7 +58,7 @@ func TestWhatARestartBreaksHaltsTheStepWithItsCause(t *testing.T) {
 	n.checked(61*time.Second, nil, missesItself)
 	n.expect("RESTORING", "since its restart, Cassandra cannot reach itself. Cassandra logged: Failed to handshake with peer db1:7000: "+
 		"CertificateException: No subject alternative DNS name matching db1")
-	<-n.ended
+	n.endHook()
 
 	if got := n.yaml(); got != head {
 		t.Errorf("cassandra.yaml: got %q, want %q", got, head)
@@ -93,7 +93,7 @@ func TestACheckThatCannotBeMadeWaitsForTheWholeTimeout(t *testing.T) {
 
 	n.checked(6*time.Minute, nil, untried)
 	n.expect("RESTORING", "not back within 10m0s: JMX is away")
-	<-n.ended
+	n.endHook()
 }
 
 func TestTheNextRestartWaitsForTheDrivers(t *testing.T) {
@@ -140,7 +140,7 @@ func TestHostNamesAreTriedBeforeCassandraVerifiesThem(t *testing.T) {
 
 	n.checked(time.Second, nil, selfcheck.Result{Name: selfcheck.HostNames})
 	n.expect("RESTARTING", "")
-	<-n.ended
+	n.endHook()
 }
 
 func TestTheLevelOfLoginsChangesOnlyBetweenCSMsOwnValues(t *testing.T) {

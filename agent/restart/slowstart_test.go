@@ -93,7 +93,7 @@ func TestASlowNodeThatFailsItsChecksGetsItsOldFile(t *testing.T) {
 
 	n.resume()
 	n.expectAfterChecks(missesItself, "RESTORING", "cannot reach itself")
-	<-n.ended
+	n.endHook()
 	n.expectYAML(head)
 }
 
@@ -105,7 +105,7 @@ func TestASlowNodeThatTheOperatorStopsGetsItsOldFile(t *testing.T) {
 	n.expect("RESTARTING", "not running")
 	n.wait(time.Minute)
 	n.expect("RESTORING", "exited during its start")
-	<-n.ended
+	n.endHook()
 	n.expectYAML(head)
 }
 
@@ -165,7 +165,7 @@ func TestWhatCountsAsStillStarting(t *testing.T) {
 
 			n.wait(time.Second)
 			if n.expect(c.phase, c.detail); c.phase == "RESTORING" {
-				<-n.ended
+				n.endHook()
 			}
 		})
 	}
@@ -216,7 +216,7 @@ func TestAFailedHookIsNamedIfItsCassandraDiesLater(t *testing.T) {
 	n.launch("")
 	n.wait(3 * time.Second)
 	n.expect("RESTORING", "no port yet")
-	<-n.ended
+	n.endHook()
 }
 
 func TestASlowStartWithTheRestoredFileIsLeftAlone(t *testing.T) {

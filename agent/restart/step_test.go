@@ -65,7 +65,7 @@ func TestARestartThatHasBegunOutlastsItsTarget(t *testing.T) {
 
 	n.wait(2 * time.Minute)
 	n.expect("RESTORING", "")
-	<-n.ended
+	n.endHook()
 	n.expect("RESTORING", "")
 }
 
@@ -124,7 +124,7 @@ func TestNothingIsDecidedWhileTheHookRuns(t *testing.T) {
 	}
 
 	release()
-	<-n.ended
+	n.endHook()
 }
 
 func TestANodeThatRunsWithOtherSettingsIsNotBack(t *testing.T) {
@@ -146,7 +146,7 @@ func TestANodeThatRunsWithOtherSettingsIsNotBack(t *testing.T) {
 			c.before(n)
 			n.startCassandra("2")
 			if n.expect(c.phase, c.detail); c.phase == "RESTORING" {
-				<-n.ended
+				n.endHook()
 			}
 			if got := n.script(); got != packagedScript {
 				t.Errorf("cassandra-env.sh: got %q, want the first script", got)
@@ -220,7 +220,7 @@ func TestAMissingProcessFailsAStepOnlyAfterAHook(t *testing.T) {
 	n := stoppedNode(t, "")
 	n.pass(3, "")
 	n.expect("RESTORING", "no Cassandra runs 1m0s after the hook")
-	<-n.ended
+	n.endHook()
 
 	n.pass(3, "")
 	n.expect("FAILED", "does not start with it either")
@@ -258,7 +258,7 @@ func TestAQuotedErrorHasNoStorePassword(t *testing.T) {
 	n.log("system.log", "ERROR [main] 2026-01-01 A.java:1 - bad line: keystore_password: "+secret+"\n")
 
 	n.expect("RESTORING", "bad line: keystore_password: ***")
-	<-n.ended
+	n.endHook()
 }
 
 func TestARestoreNeedsThePermissionAndAnEditToUndo(t *testing.T) {
@@ -312,7 +312,7 @@ func TestASupervisorsRestartsAreNoProgress(t *testing.T) {
 	n.launch("3")
 	n.wait(time.Second)
 	n.expect("RESTORING", notListened)
-	<-n.ended
+	n.endHook()
 }
 
 func TestAHookThatFailsWithANodeThatHangsIsNotWaitedFor(t *testing.T) {
@@ -321,5 +321,5 @@ func TestAHookThatFailsWithANodeThatHangsIsNotWaitedFor(t *testing.T) {
 	n.pass(6, "")
 
 	n.expect("RESTORING", "the hook hook failed")
-	<-n.ended
+	n.endHook()
 }

@@ -22,7 +22,7 @@ func (n *node) restartNow() {
 	n.t.Helper()
 	n.giveLeave()
 	n.expect("RESTARTING", "")
-	<-n.ended
+	n.endHook()
 }
 
 func (n *node) wait(d time.Duration) { n.view.Now = n.view.Now.Add(d) }
@@ -164,7 +164,7 @@ func downAfterRestore(t *testing.T, edit string) *node {
 	n.startCassandra("")
 	n.wait(2 * time.Minute)
 	n.expect("RESTORING", "The previous settings are back")
-	<-n.ended
+	n.endHook()
 	return n
 }
 
@@ -174,7 +174,7 @@ func TestANodeComesBackIfTheOperatorsEditStopsCassandra(t *testing.T) {
 
 	n.wait(2 * time.Minute)
 	n.expect("RESTORING", "take them from "+n.Config+".csm-kept-1. The whole previous cassandra.yaml is back")
-	<-n.ended
+	n.endHook()
 	n.startAgent()
 	n.startCassandra("2")
 
@@ -188,7 +188,7 @@ func TestTheWholeFileIsTriedOnlyOnce(t *testing.T) {
 	n := downAfterRestore(t, tuning)
 	n.wait(2 * time.Minute)
 	n.expect("RESTORING", "The whole previous")
-	<-n.ended
+	n.endHook()
 
 	n.writeYAML(head + tuning)
 	n.wait(2 * time.Minute)
