@@ -20,8 +20,8 @@ import (
 // usePrecision keeps a busy role from causing a write at each survey.
 const usePrecision = 5 * time.Minute
 
-// errRingDown means that a survey has recorded that it cannot reach the ring.
-var errRingDown = errors.New("the ring does not answer")
+// errRingDown means that a survey has recorded that the ring does not listen.
+var errRingDown = errors.New("the ring does not listen")
 
 // Survey records the settings of a ring, the roles in use, and drift. A ring that cannot be read is a result, not an error.
 func (s *Service) Survey(ctx context.Context, cluster string) error {
@@ -65,7 +65,7 @@ func (s *Service) survey(ctx context.Context, cluster string) error {
 		}
 	}
 
-	if ringdb.Unreachable(problem) {
+	if ringdb.PortClosed(problem) {
 		return errRingDown
 	}
 	return nil

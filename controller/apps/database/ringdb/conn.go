@@ -11,6 +11,7 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
@@ -154,8 +155,8 @@ func (c *Conn) explain(err error) error {
 // Refused reports whether Cassandra rejected one statement, so that others may still succeed.
 func Refused(err error) bool { return fault.HasReason(err, "ring-refused") }
 
-// Unreachable reports whether a node did not answer at all.
-func Unreachable(err error) bool { return fault.HasReason(err, reasonBroken) }
+// PortClosed reports whether a node refused the connection, as it does during a restart. To ask again costs it nothing.
+func PortClosed(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
 // LacksReplicas reports whether a node answered, but could not reach enough replicas.
 func LacksReplicas(err error) bool { return fault.HasReason(err, reasonUnavailable) }

@@ -3,6 +3,7 @@ package ringdb
 import (
 	"crypto/tls"
 	"net"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -30,5 +31,18 @@ func TestAStoppedNodeIsNotReportedAsAFailedLogin(t *testing.T) {
 	}
 	if strings.Contains(got.Remedy, "password") {
 		t.Errorf("got the remedy %q, want none about passwords", got.Remedy)
+	}
+	if !PortClosed(err) {
+		t.Errorf("PortClosed(%v): got false, want true", err)
+	}
+}
+
+func TestAFailedLoginIsNoClosedPort(t *testing.T) {
+	server := httptest.NewServer(nil)
+	defer server.Close()
+
+	_, err := Dial(Node{Address: server.Listener.Addr().String()}, Login{Role: "csm", TLS: func(string) *tls.Config { return nil }})
+	if err == nil || PortClosed(err) {
+		t.Errorf("got %v, want an error that is no closed port", err)
 	}
 }
