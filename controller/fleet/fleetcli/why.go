@@ -76,8 +76,13 @@ func explainNode(s *cli.Session, arg string) error {
 func describeClusterErrors(s *cli.Session, cluster string) (text string) {
 	for _, sum := range ReadSummaries(s.Cmd.Context(), s, cluster) {
 		for _, f := range sum.Findings {
-			if f.Resource == cluster && f.Severity == "critical" {
-				text += fmt.Sprintf("error in its cluster: %s\n  do:  %s\n", f.Message, f.Next)
+			if f.Resource != cluster || f.Severity != "critical" {
+				continue
+			}
+
+			text += fmt.Sprintf("error in its cluster: %s\n", f.Message)
+			if f.Next != "" {
+				text += fmt.Sprintf("  do:  %s\n", f.Next)
 			}
 		}
 	}
