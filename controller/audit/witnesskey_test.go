@@ -88,4 +88,10 @@ func TestAnUnreadableKeyIsReportedAndNotReplaced(t *testing.T) {
 	if err := s.witness.Cosign(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
+
+	keys, err := state.Read(t.Context(), s.Store, audit.Keys)
+	s.must(err)
+	if len(keys) != 0 {
+		t.Errorf("got %d registered keys, want none", len(keys))
+	}
 }
