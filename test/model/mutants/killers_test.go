@@ -26,19 +26,22 @@ type killers struct {
 	byName map[string]killer
 }
 
+// readKillers leaves out the lines of mutants that no longer exist.
 func readKillers(t *testing.T) *killers {
 	text, err := os.ReadFile(killersFile)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	ks := &killers{byName: map[string]killer{}}
+	ks, names := &killers{byName: map[string]killer{}}, mutantNames()
 	for line := range strings.Lines(string(text)) {
 		fields := strings.Fields(line)
 		if len(fields) != 3 {
 			t.Fatalf("%s: got the line %q, want a mutant, a folder and a test", killersFile, line)
 		}
-		ks.byName[fields[0]] = killer{dir: fields[1], test: fields[2]}
+		if slices.Contains(names, fields[0]) {
+			ks.byName[fields[0]] = killer{dir: fields[1], test: fields[2]}
+		}
 	}
 	return ks
 }

@@ -54,7 +54,7 @@ func TestMutants(t *testing.T) {
 		t.Skip("runs with make mutants")
 	}
 
-	known := readKillers(t)
+	known, names := readKillers(t), mutantNames()
 	suites := map[string]*suite{}
 	number := map[string]int{}
 	for index, m := range allMutants {
@@ -68,7 +68,7 @@ func TestMutants(t *testing.T) {
 			suites[dir].mutants = append(suites[dir].mutants, index)
 		}
 
-		name := fmt.Sprintf("%s:%d", m.file, k)
+		name := names[index]
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
@@ -82,6 +82,16 @@ func TestMutants(t *testing.T) {
 	if len(suites) == 0 {
 		t.Errorf("CSM_TEST_MUTANTS=%s selects no mutant", mutantOnly)
 	}
+}
+
+// mutantNames names each of allMutants by its file and its number there.
+func mutantNames() (names []string) {
+	number := map[string]int{}
+	for _, m := range allMutants {
+		names = append(names, fmt.Sprintf("%s:%d", m.file, number[m.file]))
+		number[m.file]++
+	}
+	return names
 }
 
 // kill returns a test that notices a mutant. It tries the last one first.
