@@ -30,6 +30,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/systemapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/apitls"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -106,6 +107,8 @@ type Services struct {
 	Expiries      *expiry.Catalog
 	// CAUsage knows what depends on each CA.
 	CAUsage *causage.Finder
+	// recentUses answers health checks in its place.
+	recentUses uses.Finder
 
 	// ExtraConditions lets a test report conditions that are hard to cause. It is nil in a controller.
 	ExtraConditions health.Source
@@ -138,8 +141,9 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 		Directories: s.ldapDirectories()})
 	s.apiPort = s.newAPIPort()
 	s.CAUsage = &causage.Finder{Env: s.Env, Config: b.Config}
+	s.recentUses = uses.Finder(s.CAUsage.Find).Recent(s.Env.Clock)
 	s.Expiries = &expiry.Catalog{Env: s.Env, People: s.People, Authorities: s.Authorities, APIPort: s.apiPort, Login: b.Config.Login,
-		UsedBy: s.CAUsage.Find, Ledger: s.Ledger, Files: b.Config.CertificateFiles()}
+		UsedBy: s.recentUses, Ledger: s.Ledger, Files: b.Config.CertificateFiles()}
 	for _, wire := range []func(*Services) error{wireKeyHolders, wireArchive, wireBackups} {
 		if err := wire(&s); err != nil {
 			return Services{}, err

@@ -9,9 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
@@ -41,20 +39,8 @@ type Finder struct {
 	Env    feature.Env
 	Config settings.Config
 
-	slow     sync.Map // authority's name -> answer
 	keyTests atomic.Pointer[keyTests]
 }
-
-type answer struct {
-	uses []use
-	at   time.Time
-}
-
-// Health checks ask every few seconds. An answer that took longer than slowAfter, in a large ledger, is kept for keepFor.
-const (
-	slowAfter = 250 * time.Millisecond
-	keepFor   = time.Minute
-)
 
 // Find is a uses.Finder.
 func (f *Finder) Find(ctx context.Context, ca string) ([]uses.AuthorityUse, error) {
@@ -86,11 +72,6 @@ func (f *Finder) ofAuthority(ctx context.Context, authority string) ([]use, erro
 		return f.ofSystem(ctx)
 	}
 
-	now := f.Env.Clock.Now()
-	if kept, ok := f.slow.Load(authority); ok && now.Sub(kept.(answer).at) < keepFor {
-		return kept.(answer).uses, nil
-	}
-	f.slow.Delete(authority)
 	stored, err := f.resources(ctx, authority)
 	if err != nil {
 		return nil, err
@@ -101,11 +82,7 @@ func (f *Finder) ofAuthority(ctx context.Context, authority string) ([]use, erro
 	}
 	ports, certificates, err := f.certificates(ctx, authority)
 	// Ports come first, because the rotation of a cluster waits for their certificates.
-	all := slices.Concat(f.controllers(authority, ports), stored, internode, certificates)
-	if err == nil && f.Env.Clock.Since(now) > slowAfter {
-		f.slow.Store(authority, answer{all, now})
-	}
-	return all, err
+	return slices.Concat(f.controllers(authority, ports), stored, internode, certificates), err
 }
 
 func (f *Finder) resources(ctx context.Context, authority string) (out []use, err error) {
