@@ -25,7 +25,8 @@ type job struct {
 
 const (
 	// testLimit is above the limits that the scenarios set themselves, whose messages say more.
-	testLimit = 90 * time.Minute
+	// With empty caches and two other jobs on two cores, the longest scenario takes an hour and a half.
+	testLimit = 3 * time.Hour
 	// listedLimit bounds a job outside the full tier. It leaves time to compile with empty caches.
 	listedLimit = 40 * time.Minute
 )
