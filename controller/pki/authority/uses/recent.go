@@ -19,8 +19,8 @@ type answer struct {
 	at   time.Time
 }
 
-// Recent returns a Finder for health checks, which ask every few seconds. Its answers may be a minute old, so it is not for
-// plans, or for a user who has just moved a use.
+// Recent returns a Finder for health checks, which ask every few seconds. Its answers may be a minute old.
+// Do not use it for plans, or to answer a user.
 func (find Finder) Recent(clock clockwork.Clock) Finder {
 	var slow sync.Map // CA's name -> answer
 
