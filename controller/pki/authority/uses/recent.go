@@ -19,17 +19,22 @@ type answer struct {
 	at   time.Time
 }
 
-// Recent returns a Finder for health checks, which ask every few seconds. Its answers may be a minute old.
-// Do not use it for plans, or to answer a user.
+// Recent returns a Finder for health checks, metrics and the list of expiries, which ask about every CA every few seconds.
+// Its answers may be a minute old, so nothing that changes or deletes a CA may rely on them.
 func (find Finder) Recent(clock clockwork.Clock) Finder {
 	var slow sync.Map // CA's name -> answer
 
 	return func(ctx context.Context, ca string) ([]AuthorityUse, error) {
 		now := clock.Now()
-		if kept, ok := slow.Load(ca); ok && now.Sub(kept.(answer).at) < keepFor {
+		for name, kept := range slow.Range { // also those of deleted CAs, which nobody asks about again
+			if now.Sub(kept.(answer).at) >= keepFor {
+				slow.Delete(name)
+			}
+		}
+
+		if kept, ok := slow.Load(ca); ok {
 			return kept.(answer).uses, nil
 		}
-		slow.Delete(ca)
 
 		all, err := find(ctx, ca)
 		if err == nil && clock.Since(now) > slowAfter {
