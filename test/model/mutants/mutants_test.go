@@ -56,11 +56,8 @@ func TestMutants(t *testing.T) {
 
 	known, names := readKillers(t), mutantNames()
 	suites := map[string]*suite{}
-	number := map[string]int{}
 	for index, m := range allMutants {
-		k := number[m.file]
-		number[m.file]++
-		if !wanted(t, m.file, k) {
+		if !wanted(t, m.file, numberInFile(index)) {
 			continue
 		}
 		for _, dir := range m.testedBy() {
@@ -86,12 +83,20 @@ func TestMutants(t *testing.T) {
 
 // mutantNames names each of allMutants by its file and its number there.
 func mutantNames() (names []string) {
-	number := map[string]int{}
-	for _, m := range allMutants {
-		names = append(names, fmt.Sprintf("%s:%d", m.file, number[m.file]))
-		number[m.file]++
+	for index, m := range allMutants {
+		names = append(names, fmt.Sprintf("%s:%d", m.file, numberInFile(index)))
 	}
 	return names
+}
+
+// numberInFile counts the earlier mutants of the same file.
+func numberInFile(index int) (number int) {
+	for _, earlier := range allMutants[:index] {
+		if earlier.file == allMutants[index].file {
+			number++
+		}
+	}
+	return number
 }
 
 // kill returns a test that notices a mutant. It tries the last one first.
