@@ -44,7 +44,7 @@ scenario('it names the links and clients that block the last pass', async () => 
   await see(page, /watching the clients for .*, until/i)
   await check(page, 'gate')
   await act(page, 'Shorten the watch', { 'Quiet period': '45m', Reason: 'no rare jobs' }, 'Show the plan', 'Shorten the watch')
-  await see(page, /left; a restart has taken/)
+  await see(page, /left once you have acted; a restart has taken/)
   await act(page, 'Pause', { Reason: 'lunch' }, 'Pause')
   await see(page, /paused: .*lunch/i)
 })
