@@ -26,7 +26,9 @@ func (find Finder) Recent(clock clockwork.Clock) Finder {
 
 	return func(ctx context.Context, ca string) ([]AuthorityUse, error) {
 		now := clock.Now()
-		for name, kept := range slow.Range { // also those of deleted CAs, which nobody asks about again
+
+		// Drop all old answers, because nobody asks about a deleted CA again.
+		for name, kept := range slow.Range {
 			if now.Sub(kept.(answer).at) >= keepFor {
 				slow.Delete(name)
 			}
