@@ -67,7 +67,7 @@ func (s *Service) open(ctx context.Context, cluster string) (*ring, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l := s.links[cluster]
-	if l == nil || l.revision != c.loginRevision || l.clusterAuthority != t.Authority {
+	if l == nil || l.revision < c.loginRevision || l.clusterAuthority != t.Authority {
 		if l != nil {
 			l.Close()
 		}

@@ -23,6 +23,9 @@ const usePrecision = 5 * time.Minute
 // errRingDown means that a survey has recorded that the ring does not listen.
 var errRingDown = errors.New("the ring does not listen")
 
+// errNewLogin means that CSM's login changed during a survey. That closes the survey's sessions, so healthy nodes look silent.
+var errNewLogin = errors.New("the login has changed")
+
 // Survey records the settings of a ring, the roles in use, and drift. A ring that cannot be read is a result, not an error.
 func (s *Service) Survey(ctx context.Context, cluster string) error {
 	if err := s.survey(ctx, cluster); !errors.Is(err, errRingDown) {
@@ -42,6 +45,9 @@ func (s *Service) survey(ctx context.Context, cluster string) error {
 	problem := s.inspect(ctx, cluster, &status, used)
 	if ctx.Err() != nil {
 		return ctx.Err()
+	}
+	if errors.Is(problem, errNewLogin) {
+		return s.survey(ctx, cluster)
 	}
 	if problem != nil {
 		status.Problem, status.LoginRefused = clip.Ellipsis(describe(problem), maxProblem), ringdb.WrongPassword(problem)
@@ -78,6 +84,14 @@ func (s *Service) inspect(ctx context.Context, cluster string, status *Status, u
 		return err
 	}
 
+	problem := s.inspectRing(ctx, r, cluster, status, used)
+	if r.IsClosed() {
+		return errNewLogin
+	}
+	return problem
+}
+
+func (s *Service) inspectRing(ctx context.Context, r *ring, cluster string, status *Status, used map[string]bool) error {
 	// The replication comes first, because it can be why the other reads fail.
 	weakness, err := r.replication(ctx)
 	if err == nil && weakness.Message != "" {

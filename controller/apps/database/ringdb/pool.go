@@ -38,6 +38,14 @@ func (p *Pool) Close() {
 	p.closed = true
 }
 
+// IsClosed reports whether Close was called. A failure then says nothing about the ring.
+func (p *Pool) IsClosed() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	return p.closed
+}
+
 // Retain closes the sessions on all other nodes, which have left the ring.
 func (p *Pool) Retain(nodes []Node) {
 	p.mu.Lock()

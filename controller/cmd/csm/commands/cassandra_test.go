@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
@@ -22,6 +23,8 @@ type cassandra struct {
 	mu    sync.Mutex
 	roles map[string]*cassandraRole
 	agent *resttest.Agent
+	// beforeSettings runs once, before the next answer about the node's settings.
+	beforeSettings atomic.Pointer[func()]
 }
 
 type cassandraRole struct {
@@ -59,6 +62,12 @@ func (c *cassandra) has(role string) bool {
 }
 
 func (c *cassandra) answer(statement string, level uint16) cqltest.Answer {
+	if strings.Contains(statement, "system_views.settings") {
+		if hook := c.beforeSettings.Swap(nil); hook != nil {
+			(*hook)()
+		}
+	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if m := selectStatement.FindStringSubmatch(statement); m != nil {

@@ -79,6 +79,30 @@ func TestTheWarningAboutARingEndsSoonAfterItsRestart(t *testing.T) {
 	}
 }
 
+func TestANewLoginDuringACheckMakesNoNodeLookSilent(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	ring := u.startCassandra()
+	u.env["CSM_CLUSTER"] = "prod"
+	u.prints(0, "db connect")
+
+	asked := make(chan struct{})
+	ring.beforeSettings.Store(new(func() {
+		close(asked)
+		<-t.Context().Done()
+	}))
+	checked := make(chan result, 1)
+	go func() { checked <- u.run("db", "check") }()
+
+	<-asked
+	u.prints(0, "db connect --new-password")
+	u.prints(0, "db check")
+
+	if got := <-checked; got.code != 0 {
+		t.Errorf("the first check: got %+v, want exit code 0", got)
+	}
+}
+
 func TestAnExistingRoleIsAdoptedAndConfirmationsNameWhoLosesAccess(t *testing.T) {
 	t.Parallel()
 	u, ring := withDatabase(t)
