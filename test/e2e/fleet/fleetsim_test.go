@@ -34,6 +34,8 @@ type deployment struct {
 	bin, dir string
 	p        *controllers.Plane
 	f        *fleetsim.Fleet
+	// firstMoves holds each agent's count of moves when all nodes were first proved.
+	firstMoves map[string]int
 }
 
 func (e *deployment) must(err error) {
@@ -61,7 +63,8 @@ func begin(t *testing.T, r fleetsim.Ring, pace fleetsim.Pace) *deployment {
 		agents, err := e.f.Agents(t.Context())
 		missing := 0
 		for _, a := range agents {
-			if a.Moves == 0 || a.Proved == 0 {
+			// A report that timed out counts as failed, and is sent again. The controllers say below whether it arrived.
+			if a.Proved == 0 && a.Failed == 0 {
 				missing++
 			}
 		}
@@ -78,6 +81,13 @@ func begin(t *testing.T, r fleetsim.Ring, pace fleetsim.Pace) *deployment {
 		return err
 	}))
 	t.Logf("%d agents joined, installed and were proved in %s", r.Nodes, time.Since(began).Round(time.Second))
+
+	agents, err := e.f.Agents(t.Context())
+	e.must(err)
+	e.firstMoves = map[string]int{}
+	for _, a := range agents {
+		e.firstMoves[a.Node] = a.Moves
+	}
 	return e
 }
 
@@ -213,8 +223,8 @@ func (e *deployment) planAll(r fleetsim.Ring, flags ...string) plan {
 	return p
 }
 
-// moved waits until each agent counts so many moves: the controllers know of the last one before its agent has heard that they do.
-func (e *deployment) moved(times int) {
+// moved waits until each agent counts another move: the controllers know of it before its agent has heard that they do.
+func (e *deployment) moved() {
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), time.Minute, func() error {
 		agents, err := e.f.Agents(e.t.Context())
@@ -222,7 +232,7 @@ func (e *deployment) moved(times int) {
 			return err
 		}
 		for _, a := range agents {
-			if !a.Open || a.Moves < times {
+			if !a.Open || a.Moves == e.firstMoves[a.Node] {
 				return fmt.Errorf("%+v", a)
 			}
 		}
@@ -238,7 +248,7 @@ func TestASimulatedRingIsRenewedByAPlan(t *testing.T) {
 	flags := []string{"--width", "4", "--max-unavailable", "4", "--bake", "1s", "--canary", "0"}
 	p := e.planAll(r, flags...)
 	t.Logf("renewed in %s", e.roll(p, flags...).Round(time.Second))
-	e.moved(2)
+	e.moved()
 }
 
 // The estimate's error is only logged: all 600 agents share this machine, so its load decides their pace.
@@ -259,5 +269,5 @@ func TestALargeRingIsRenewedByAPlan(t *testing.T) {
 	took := e.roll(all, flags...).Seconds()
 	off := (all.Seconds - took) / took
 	t.Logf("%d nodes in %d waves: planned %.0f s, took %.0f s, %+.0f %%", r.Nodes, len(all.Waves), all.Seconds, took, 100*off)
-	e.moved(2)
+	e.moved()
 }
