@@ -69,6 +69,10 @@ func (r *ring) capabilities(ctx context.Context, visit func(*ringdb.Conn) error)
 		}
 		return visit(c)
 	})
+	if err := r.Err(); err != nil {
+		return Capabilities{}, err
+	}
+
 	for i := range nodes {
 		nodes[i].Node, nodes[i].err = members[i], errs[i]
 	}

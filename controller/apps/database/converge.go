@@ -50,6 +50,10 @@ func (s *Service) advance(ctx context.Context, cluster string, all []Role, resul
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	if errors.Is(failure, ringdb.ErrClosed) {
+		return errUnfinished
+	}
+
 	var out reports
 	var unfinished error
 	if result.pause > retryAfter {

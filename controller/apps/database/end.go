@@ -131,7 +131,7 @@ func (s *Service) observe(ctx context.Context, cluster string, open []Role) ([]o
 	for i := range all {
 		all[i].node, all[i].err = members[i], errs[i]
 	}
-	return all, ctx.Err()
+	return all, cmp.Or(ctx.Err(), r.Err())
 }
 
 // proofsOf adds new observations to the proofs that a role has. A node that has left the ring no longer counts.

@@ -23,9 +23,6 @@ const usePrecision = 5 * time.Minute
 // errRingDown means that a survey has recorded that the ring does not listen.
 var errRingDown = errors.New("the ring does not listen")
 
-// errNewLogin means that CSM's login changed during a survey. That closes the survey's sessions, so healthy nodes look silent.
-var errNewLogin = errors.New("the login has changed")
-
 // Survey records the settings of a ring, the roles in use, and drift. A ring that cannot be read is a result, not an error.
 func (s *Service) Survey(ctx context.Context, cluster string) error {
 	if err := s.survey(ctx, cluster); !errors.Is(err, errRingDown) {
@@ -34,7 +31,16 @@ func (s *Service) Survey(ctx context.Context, cluster string) error {
 	return nil
 }
 
+// survey starts once more if a new login or CA has closed its sessions.
 func (s *Service) survey(ctx context.Context, cluster string) error {
+	err := s.surveyOnce(ctx, cluster)
+	if errors.Is(err, ringdb.ErrClosed) {
+		return s.surveyOnce(ctx, cluster)
+	}
+	return err
+}
+
+func (s *Service) surveyOnce(ctx context.Context, cluster string) error {
 	c, err := s.Connection(ctx, cluster)
 	if err != nil {
 		return err
@@ -46,8 +52,8 @@ func (s *Service) survey(ctx context.Context, cluster string) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if errors.Is(problem, errNewLogin) {
-		return s.survey(ctx, cluster)
+	if errors.Is(problem, ringdb.ErrClosed) {
+		return problem
 	}
 	if problem != nil {
 		status.Problem, status.LoginRefused = clip.Ellipsis(describe(problem), maxProblem), ringdb.WrongPassword(problem)
@@ -85,10 +91,7 @@ func (s *Service) inspect(ctx context.Context, cluster string, status *Status, u
 	}
 
 	problem := s.inspectRing(ctx, r, cluster, status, used)
-	if r.IsClosed() {
-		return errNewLogin
-	}
-	return problem
+	return cmp.Or(r.Err(), problem)
 }
 
 func (s *Service) inspectRing(ctx context.Context, r *ring, cluster string, status *Status, used map[string]bool) error {

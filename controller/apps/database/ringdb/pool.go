@@ -3,6 +3,7 @@ package ringdb
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -12,6 +13,9 @@ import (
 
 // maxParallelNodes limits the nodes that are asked at once.
 const maxParallelNodes = 32
+
+// ErrClosed means that a pool was closed while it was in use, as for a new login or CA. It says nothing about the ring.
+var ErrClosed = errors.New("the controller closed its sessions")
 
 // Pool keeps one session for each node of a ring, because each login costs the node a bcrypt hash.
 type Pool struct {
@@ -38,12 +42,15 @@ func (p *Pool) Close() {
 	p.closed = true
 }
 
-// IsClosed reports whether Close was called. A failure then says nothing about the ring.
-func (p *Pool) IsClosed() bool {
+// Err returns a fault that wraps ErrClosed after Close, and nil before.
+func (p *Pool) Err() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	return p.closed
+	if !p.closed {
+		return nil
+	}
+	return fault.Wrap(ErrClosed, fault.Unavailable, "ring-sessions-closed", "the work on the ring was interrupted").Do("try again")
 }
 
 // Retain closes the sessions on all other nodes, which have left the ring.
@@ -90,13 +97,18 @@ func (p *Pool) conn(ctx context.Context, node Node) (c *Conn, reused bool, err e
 
 // On runs work on one node. If a kept session turns out to be dead, work runs again on a new one.
 func (p *Pool) On(ctx context.Context, node Node, work func(*Conn) error) error {
+	if err := p.Err(); err != nil {
+		return err
+	}
+
 	c, reused, err := p.conn(ctx, node)
 	if err != nil {
-		return err
+		return cmp.Or(p.Err(), err)
 	}
 	if err = work(c); !fault.HasReason(err, reasonBroken) {
 		return err
 	}
+
 	p.mu.Lock()
 	if p.conns[node.Address] == c {
 		delete(p.conns, node.Address)
@@ -106,7 +118,7 @@ func (p *Pool) On(ctx context.Context, node Node, work func(*Conn) error) error 
 	if reused {
 		return p.On(ctx, node, work)
 	}
-	return err
+	return cmp.Or(p.Err(), err)
 }
 
 // Any runs work on one node after another, until a node is available. Nodes that answered before come first.

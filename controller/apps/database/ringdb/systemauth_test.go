@@ -12,11 +12,9 @@ import (
 )
 
 func TestLoginsAreRepairedRightAfterAChangeOfReplicas(t *testing.T) {
-	local := []cqltest.Row{{"host_id": []byte("0123456789abcdef"), "data_center": []byte("dc1"), "rack": []byte("r1"),
-		"release_version": []byte("5.0.8"), "rpc_address": {127, 0, 0, 1}, "tokens": cqltest.Texts("0")}}
 	answer := func(statement string, level uint16) cqltest.Answer {
 		if strings.Contains(statement, "system.local") {
-			return cqltest.Project(local, "*")
+			return cqltest.Project(systemLocal, "*")
 		}
 
 		isExecuted := level != 0 // a PREPARE has no level

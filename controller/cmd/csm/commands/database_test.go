@@ -94,7 +94,11 @@ func TestANewLoginDuringACheckMakesNoNodeLookSilent(t *testing.T) {
 	checked := make(chan result, 1)
 	go func() { checked <- u.run("db", "check") }()
 
-	<-asked
+	select {
+	case <-asked:
+	case got := <-checked:
+		t.Fatalf("the first check: got %+v, want it to ask for the node's settings", got)
+	}
 	u.prints(0, "db connect --new-password")
 	u.prints(0, "db check")
 

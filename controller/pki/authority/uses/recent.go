@@ -27,7 +27,7 @@ func (find Finder) Recent(clock clockwork.Clock) Finder {
 	return func(ctx context.Context, ca string) ([]AuthorityUse, error) {
 		now := clock.Now()
 
-		// Drop all old answers, because nobody asks about a deleted CA again.
+		// Drop every old answer, so that those of deleted CAs do not pile up.
 		for name, kept := range slow.Range {
 			if now.Sub(kept.(answer).at) >= keepFor {
 				slow.Delete(name)
