@@ -297,7 +297,13 @@ forms(
 )
 forms(
   'clusters/staging/nodes/n00004',
-  ['Edit the names', { Addresses: 'n4.example' }],
+  async () => {
+    // The node changes just before Save, so the page still has the old ETag. That is no conflict.
+    await act(page, 'Edit the names', { Addresses: 'n4.example' })
+    await admin(`${tenant}/clusters/staging/nodes/n00004:suspend`, { reason: Reason })
+    await admin(`${tenant}/clusters/staging/nodes/n00004:resume`, { reason: Reason })
+    await confirm(page)
+  },
   ['Renew'],
   async () => {
     const dialog = await act(page, 'Freeze', { Reason }, 'Show the plan')

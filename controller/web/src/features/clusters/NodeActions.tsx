@@ -1,7 +1,7 @@
 import { Group } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
 import type { Schemas } from '@/api'
-import { api } from '@/api'
+import { api, call } from '@/api'
 import { JoinCommands, rightsField } from '@/features/onboarding/JoinCommands'
 import { nameFlags, splitNames } from '@/features/onboarding/join'
 import type { Word } from '@/text/command'
@@ -14,11 +14,18 @@ import type { Node } from './summary'
 
 const namesField: Field = { key: 'names', label: 'Addresses and DNS names', type: 'list', required: true }
 const namesIn = ({ names }: Values) => splitNames(splitList(names))
+const namesText = ({ names }: Node) => [...(names.ips ?? []), ...(names.dns ?? [])].join('\n')
+
+/** Each report of the agent changes the node's ETag. Only a change of the names is a conflict. */
+async function etagForNames(shown: Node) {
+  const current = await call(api.getNode, shown.name)
+  return namesText(current) === namesText(shown) ? current.etag : shown.etag
+}
 
 /** What an operator does when a host is lost, rebuilt or decommissioned. */
 export function NodeActions({ node }: { node: Node }) {
   const navigate = useNavigate()
-  const { name, state, names } = node
+  const { name, state } = node
   const joined = state === 'active' || state === 'suspended'
   const command = (verb: string, { reason }: Values, ...flags: Word[]): Word[] => [
     'node',
@@ -43,7 +50,8 @@ export function NodeActions({ node }: { node: Node }) {
         hidden={state === 'revoked'}
         description="They apply to the next certificate."
         edits={node}
-        fields={[{ ...namesField, initial: [...(names.ips ?? []), ...(names.dns ?? [])].join('\n') }]}
+        etagOf={() => etagForNames(node)}
+        fields={[{ ...namesField, initial: namesText(node) }]}
         body={namesIn}
         command={(values) => command('set-names', values, ...nameFlags(namesIn(values)))}
       />

@@ -34,8 +34,8 @@ export interface ActionProps<Id extends OperationId, Plan, Result = ResultOf<Id>
   body?: (values: Values, plan: Plan) => BodyOf<Id>
   /** The resource that the fields' initial values come from. A change of them is a conflict, which the user resolves. */
   edits?: { etag?: string }
-  /** The ETag of the version that the action's own plan has shown. */
-  etagOf?: (plan: Plan) => string | undefined
+  /** The ETag to send in place of that of `edits`, such as the one that the action's own plan has shown. */
+  etagOf?: (plan: Plan) => string | undefined | Promise<string>
   /** The text that confirms the plan. By default, a grave plan asks for the name of what it endangers. */
   typeToConfirm?: (plan: Plan) => string | undefined
   /** Replaces the message after a success. '' shows none. */

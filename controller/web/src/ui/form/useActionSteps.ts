@@ -45,7 +45,7 @@ export function useActionSteps<Id extends OperationId, Plan>(
     mutationFn: async () => {
       if (action.run) return (await action.run(values, review.data?.own as Plan)) as ResultOf<Id>
       // The form submits only without a conflict, so this version holds the values that the user started from.
-      const etag = action.etagOf?.(review.data?.own as Plan) ?? action.edits?.etag
+      const etag = (await action.etagOf?.(review.data?.own as Plan)) ?? action.edits?.etag
       const hash = review.data?.change?.hash
       const result = await callUnchecked(operation, name, {
         body: action.body?.(values, review.data?.own as Plan),
