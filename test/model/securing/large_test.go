@@ -56,14 +56,25 @@ func TestABusyRingOfThreeDatacentersIsSecuredInFewRounds(t *testing.T) {
 	tier.Full(t)
 	t.Parallel()
 
-	w := newLargeWorld(t, 54, true)
-	w.secureBusyRing()
+	for name, c := range map[string]struct {
+		isRepairPaused bool
+		roundsPerRack  int
+	}{
+		"without repairs": {isRepairPaused: true, roundsPerRack: 1},
+		"with repairs":    {roundsPerRack: 2}, // a node that is in a repair follows its rack
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newLargeWorld(t, 54, true)
+			w.isRepairPaused = c.isRepairPaused
+			w.secureBusyRing()
 
-	// Each pass has nine racks, and needs three more rounds to widen.
-	if got, most := countRounds(w.spans), 3*(9+3)+8; got > most {
-		t.Errorf("restarts that follow one another: got %d, want at most %d", got, most)
+			// Each of the three passes has nine racks, and needs three more rounds to widen.
+			if got, most := countRounds(w.spans), 3*(9*c.roundsPerRack+3); got > most {
+				t.Errorf("restarts that follow one another: got %d, want at most %d", got, most)
+			}
+			w.renewAll()
+		})
 	}
-	w.renewAll()
 }
 
 func newLargeWorld(t testing.TB, nodes int, wholeRacks bool) *world {
@@ -154,7 +165,7 @@ func (w *world) takeLargeTurn(decide func() error) {
 // keepRepairing starts segments as Reaper does: on one replica in each rack, and only if all of them are up.
 func (w *world) keepRepairing() {
 	w.endRepairs(func(r repair) bool { return !w.now().Before(r.ends) })
-	if len(w.repairs) >= max(len(w.hosts)/nodesPerSegment, 1) {
+	if w.isRepairPaused || len(w.repairs) >= max(len(w.hosts)/nodesPerSegment, 1) {
 		return
 	}
 

@@ -64,6 +64,8 @@ type world struct {
 	// repairsSince is when the first endless repair began.
 	repairs      []repair
 	repairsSince time.Time
+	// isRepairPaused keeps a large ring from starting repairs.
+	isRepairPaused bool
 	// hinted are the hosts for which the others have hints, newest first. keepsHints stops their delivery.
 	hinted     []*host
 	keepsHints bool
