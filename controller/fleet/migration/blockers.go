@@ -63,8 +63,13 @@ func (d *draft) startBlockers() []Reason {
 }
 
 // canCatchUp reports whether the agent of a node that is down has reported a file that it can take through the passes.
+// A process with other settings, such as one that drains for a restart, would halt the run as a change from outside.
 func canCatchUp(n *move.Standing) bool {
-	return n.Agent == record.Active && n.Mode == "manage" && fileSettings(n) != nil && n.Migration.Problem == ""
+	file, running := fileSettings(n), runningSettings(n)
+	if file == nil || running != nil && !tlschange.Same(file, running) {
+		return false
+	}
+	return n.Agent == record.Active && n.Mode == "manage" && n.Migration.Problem == ""
 }
 
 // whyUnsuited says why a healthy node cannot start towards the goal. message is empty if it can.

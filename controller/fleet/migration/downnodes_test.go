@@ -57,6 +57,24 @@ func TestANodeThatIsDownHoldsOnlyTheRestartsThatWouldCostAQuorum(t *testing.T) {
 	}
 }
 
+// After a restore, a node may still be draining for a restart of the lost run. A new run would halt at once.
+func TestANodeThatIsDownBlocksThePlanWhileItsProcessHasOtherSettingsThanItsFile(t *testing.T) {
+	r := inRacks(t, stock, "a1 a2 a3 a3")
+	r.nodes[0].file = stock.After(tlschange.Accept, false)
+	r.stop(1)
+
+	if got := r.plan().Blockers; len(got) != 1 || !strings.HasSuffix(got[0].Node, "/n1") {
+		t.Fatalf("got the blockers %+v, want one for n1", got)
+	}
+
+	r.nodes[0].running = r.nodes[0].file // it is starting
+	r.turn()
+	r.start()
+	if got := r.status().State; got != migration.Running {
+		t.Errorf("the run: got %s, want running", got)
+	}
+}
+
 func TestANodeThatItsRestartHasCutOffHoldsAllOthers(t *testing.T) {
 	r := inRacks(t, stock, "a1 a1 a2 a3 b1 b2 b3")
 	r.start()
