@@ -350,7 +350,8 @@ func TestAFileThatIsNoConfigurationIsAFault(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, _, err := cassandra.Read(filepath.Join(dir, "none")); !fault.HasReason(err, "no-cassandra-yaml") {
+	noProcesses := cassandra.Options{Proc: t.TempDir()} // another test's Cassandra would seem to have taken the file's place
+	if _, _, err := noProcesses.Read(filepath.Join(dir, "none")); !fault.HasReason(err, "no-cassandra-yaml") {
 		t.Error(err)
 	}
 	if _, _, err := cassandra.Read(dir); err == nil {
