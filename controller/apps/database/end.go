@@ -3,6 +3,7 @@ package database
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -89,6 +90,10 @@ func (s *Service) collectProofs(ctx context.Context, cluster string, open []Role
 	if len(stale) > 0 {
 		_, failure = s.settle(ctx, cluster, stale, open)
 	}
+	if errors.Is(failure, ringdb.ErrClosed) { // no fault of a role or a node
+		return errUnfinished
+	}
+
 	var out reports
 	var unfinished error
 	for _, r := range open {
