@@ -208,6 +208,27 @@ func TestAnIsolatedNodeIsRestoredBeforeTheTimeout(t *testing.T) {
 	n.endHook()
 }
 
+func TestAFreezeDoesNotHoldTheUndoOfARestart(t *testing.T) {
+	n := newNode(t, head, "")
+	n.Timeout = 10 * time.Minute
+	n.startAgent()
+	n.firstPass()
+	n.restartNow()
+
+	n.view.Held = errors.New("frozen")
+	n.view.Isolated = func() string { return "alone" }
+	n.startCassandra("2")
+	n.expect("RESTARTING", "alone")
+
+	n.wait(61 * time.Second)
+	n.expect("RESTORING", "did not find its ring")
+	n.endHook()
+
+	if got, want := n.hookCalls(), 2; got != want {
+		t.Errorf("calls of the hook: got %d, want %d", got, want)
+	}
+}
+
 func TestAStepWaitsForStoresLeaveAndTheRing(t *testing.T) {
 	n := newNode(t, head, "")
 	n.firstPass()

@@ -77,9 +77,9 @@ func (w *world) judgeRestart(h *host) {
 	}
 
 	switch {
+	case w.undoesIsolation(h):
 	case w.isFrozen && h.agent.stream != "":
 		w.failf("%s restarts during a freeze", h.name)
-	case w.undoesIsolation(h):
 	case w.status.State == migration.Paused && h.agent.stream != "":
 		w.failf("%s restarts while the run is paused", h.name)
 	case !w.wasInWindow():
@@ -114,7 +114,7 @@ func (w *world) judgeRestart(h *host) {
 }
 
 // undoesIsolation reports whether the agent takes back a restart after which its node sees no peer. It cannot tell whether the
-// peers are down or the new settings have cut the node off, so it waits for no resume and no window.
+// peers are down or the new settings have cut the node off, so no pause, freeze or window holds it.
 func (w *world) undoesIsolation(h *host) bool {
 	isRestoring := h.agent.runner != nil && h.agent.runner.Facts().Phase == agentv1.StepPhase_STEP_PHASE_RESTORING
 	return isRestoring && w.whyIsolated(h) != ""
