@@ -93,11 +93,19 @@ func (s *System) serveHook(ctx context.Context, a *controllers.Agent) error {
 	return nil
 }
 
-// drain starts no JVM for nodetool unless JMX needs a login.
+// drain starts a JVM for nodetool only if JMX needs a login, or if the node needs longer than a call of package jmx may take.
 func drain(ctx context.Context, n *ring.Node) error {
+	if err := drainByJMX(ctx, n); err == nil {
+		return nil
+	}
+
+	_, err := n.RunNodetool(ctx, "drain") // it waits for a drain that has begun
+	return err
+}
+
+func drainByJMX(ctx context.Context, n *ring.Node) error {
 	conn, err := jmx.Dial(ctx, "127.0.0.1", uint16(n.JMX), nil)
 	if err != nil {
-		_, err = n.RunNodetool(ctx, "drain")
 		return err
 	}
 	defer conn.Close()
