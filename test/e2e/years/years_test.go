@@ -4,6 +4,8 @@ package years
 
 import (
 	"errors"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -29,12 +31,20 @@ func TestSixteenYearsNeedOneDecision(t *testing.T) {
 	s.await("the retire of the old system root", s.inPhase("--system", "done"))
 	s.liveUntil(16 * year)
 
+	s.csm("audit retention run --wait") // the last jump may have outlasted a queued run
+
 	// Skipped seconds cause elections, and each new leader starts the five minutes before a resolution again.
 	s.csm("notify settings --resolve-after 1s")
 	s.await("the last alert to end", s.quiet)
-	if all := in.about(""); len(all) != 2 {
-		t.Errorf("want each notice once and no other alert, got %+v", all)
+	if got := slices.DeleteFunc(in.about(""), isFromAJump); len(got) != 2 {
+		t.Errorf("alerts: got %+v, want each notice once and no other", got)
 	}
+}
+
+// isFromAJump reports whether a jump of the clock can cause an alert: an election or a queued job then seems to take weeks.
+// If either lasted, the next renewal or the last run of archiving would fail.
+func isFromAJump(m message) bool {
+	return strings.Contains(m.Summary, "no quorum") || strings.Contains(m.Summary, "no controller was able to run the job")
 }
 
 func (s *site) liveUntil(age time.Duration) {
