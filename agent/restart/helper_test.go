@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/helper"
@@ -83,6 +84,32 @@ func TestAHeldHelperStillRestores(t *testing.T) {
 		}
 		n.must(n.ask(n.Site, fault.New(fault.Refused, "held", "held"), request))
 		n.expectYAML(want)
+	}
+}
+
+// hostUnderHOLD sends restarts to a helper that sees a HOLD file.
+type hostUnderHOLD struct {
+	restart.Site
+	node *node
+}
+
+func (h hostUnderHOLD) Restart(context.Context) error {
+	held := fault.New(fault.Refused, "held", "the HOLD file stops all changes")
+	return h.node.ask(h.Site, held, map[string]any{"do": "restart", "instance": h.Config})
+}
+
+func TestUnderHOLDTheEditIsUndoneWithoutARestart(t *testing.T) {
+	n := newIsolatedNode(t)
+	n.runner.Host = hostUnderHOLD{n.Site, n}
+
+	n.wait(61 * time.Second)
+	n.runner.Advance(t.Context(), n.view)
+	<-n.ended
+
+	n.expect("FAILED", "the restart with it failed too: the HOLD file stops all changes")
+	n.expectYAML(head)
+	if got, want := n.hookCalls(), 1; got != want {
+		t.Errorf("calls of the hook: got %d, want %d", got, want)
 	}
 }
 

@@ -192,33 +192,31 @@ func TestABlockerOfALaterPassIsReportedIfTheOperatorEdits(t *testing.T) {
 	}
 }
 
-func TestAnIsolatedNodeIsRestoredBeforeTheTimeout(t *testing.T) {
-	n := newNode(t, head, "")
-	n.Timeout = 10 * time.Minute
-	n.startAgent()
-	n.firstPass()
-	n.giveLeave()
-	n.expect("RESTARTING", "")
-	n.endHook()
-	n.startCassandra("2")
-	n.view.Isolated = func() string { return "alone" }
-	n.expect("RESTARTING", "alone")
-	n.view.Now = n.view.Now.Add(61 * time.Second)
-	n.expect("RESTORING", "did not find its ring within 1m0s: alone")
-	n.endHook()
-}
-
-func TestAFreezeDoesNotHoldTheUndoOfARestart(t *testing.T) {
+// newIsolatedNode returns a node that has restarted for its first pass, and sees no peer.
+func newIsolatedNode(t *testing.T) *node {
 	n := newNode(t, head, "")
 	n.Timeout = 10 * time.Minute
 	n.startAgent()
 	n.firstPass()
 	n.restartNow()
 
-	n.view.Held = errors.New("frozen")
-	n.view.Isolated = func() string { return "alone" }
 	n.startCassandra("2")
+	n.view.Isolated = func() string { return "alone" }
 	n.expect("RESTARTING", "alone")
+	return n
+}
+
+func TestAnIsolatedNodeIsRestoredBeforeTheTimeout(t *testing.T) {
+	n := newIsolatedNode(t)
+
+	n.wait(61 * time.Second)
+	n.expect("RESTORING", "did not find its ring within 1m0s: alone")
+	n.endHook()
+}
+
+func TestAFreezeDoesNotHoldTheUndoOfARestart(t *testing.T) {
+	n := newIsolatedNode(t)
+	n.view.Held = errors.New("frozen")
 
 	n.wait(61 * time.Second)
 	n.expect("RESTORING", "did not find its ring")
