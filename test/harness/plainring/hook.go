@@ -94,12 +94,14 @@ func (s *System) serveHook(ctx context.Context, a *controllers.Agent) error {
 }
 
 // drain starts a JVM for nodetool only if JMX needs a login, or if the node needs longer than a call of package jmx may take.
-func drain(ctx context.Context, n *ring.Node) error {
-	if err := drainByJMX(ctx, n); err == nil {
+func (s *System) drain(ctx context.Context, n *ring.Node) error {
+	err := drainByJMX(ctx, n)
+	if err == nil {
 		return nil
 	}
+	s.Say(fmt.Sprintf("%s is drained by nodetool, because the call over JMX failed: %v", n.Name, err))
 
-	_, err := n.RunNodetool(ctx, "drain") // it waits for a drain that has begun
+	_, err = n.RunNodetool(ctx, "drain") // it waits for a drain that has begun
 	return err
 }
 
@@ -117,7 +119,7 @@ func drainByJMX(ctx context.Context, n *ring.Node) error {
 func (s *System) Restart(ctx context.Context, n *ring.Node) error {
 	r := Restart{Node: n.Name, Began: time.Now()}
 	if n.Running() {
-		if err := drain(ctx, n); err != nil {
+		if err := s.drain(ctx, n); err != nil {
 			return err
 		}
 	}
