@@ -36,10 +36,19 @@ func TestSixteenYearsNeedOneDecision(t *testing.T) {
 	// Skipped seconds cause elections, and each new leader starts the five minutes before a resolution again.
 	s.csm("notify settings --resolve-after 1s")
 	s.await("the last alert to end", s.quiet)
-	if got := slices.DeleteFunc(in.about(""), isFromAJump); len(got) != 2 {
-		t.Errorf("alerts: got %+v, want each notice once and no other", got)
+
+	all := in.about("")
+	notices := slices.DeleteFunc(slices.Clone(all), isFromAJump)
+	if len(notices) != 2 {
+		t.Errorf("alerts: got %+v, want each notice once and no other", notices)
+	}
+	if got := len(all) - len(notices); got > maxJumpAlerts {
+		t.Errorf("alerts that a jump can cause: got %d, want at most %d", got, maxJumpAlerts)
 	}
 }
+
+// maxJumpAlerts bounds the alerts that the 265 jumps cause. More would mean that elections or jobs often take long.
+const maxJumpAlerts = 4
 
 // isFromAJump reports whether a jump of the clock can cause an alert: an election or a queued job then seems to take weeks.
 // If either lasted, the next renewal or the last run of archiving would fail.
