@@ -14,6 +14,9 @@ var quietJobs = []string{
 	"test/faults", "drill-rotation", "drill-region", "drill-hsm",
 }
 
+// loneJobs boot several busy machines. Each has its own cgroup, and so gets as much processor time as a whole other job.
+var loneJobs = []string{"test/e2e/packages/TestAnHourUnderSystemd"}
+
 // idleJobs only compute, and have no timer that could fail them. They get the processor time that other jobs leave.
 var idleJobs = []string{"cross", "analyse", "lint-deploy", "proto-tools", "test-kms"}
 
@@ -38,6 +41,8 @@ func (j job) isAmong(names []string) bool { return slices.Contains(names, cmp.Or
 
 // isQuiet leaves out the scenarios in the folder of a quiet job, which wait for a Cassandra or a compiler.
 func (j job) isQuiet() bool { return slices.Contains(quietJobs, j.name) }
+
+func (j job) isLone() bool { return slices.Contains(loneJobs, j.name) }
 
 // isInProcess reports whether the job has the quick tests of a package.
 func (j job) isInProcess() bool { return j.name == j.folder && !isScenarioFolder(j.folder) }
@@ -73,7 +78,7 @@ func mayStart(next job, load float64, running []runningJob, cores, inUse float64
 			return false
 		case r.isAmong(idleJobs) || next.isAmong(idleJobs):
 			continue
-		case r.isQuiet() != next.isQuiet():
+		case r.isQuiet() != next.isQuiet() || r.isLone() || next.isLone():
 			return false
 		}
 
@@ -102,12 +107,12 @@ func takeTurns(a, b job) bool {
 	return slices.ContainsFunc(turnTakers, func(group []string) bool { return a.isAmong(group) && b.isAmong(group) })
 }
 
-// order puts the quiet jobs first, because they need an empty machine. Those that failed follow, then those that take turns,
-// whose chain is long, and then the longest.
+// order puts the quiet and lone jobs first, because they need an empty machine. Those that failed follow, then those that
+// take turns, whose chain is long, and then the longest.
 func (r record) order(jobs []job) {
 	rank := func(j job) int {
 		switch result := r[j.name].Result; {
-		case j.isQuiet():
+		case j.isQuiet() || j.isLone():
 			return 0
 		case result != passed && result != "":
 			return 1

@@ -11,6 +11,7 @@ import (
 func TestAJobStartsWhenTheMachineHasRoom(t *testing.T) {
 	var (
 		plain    = job{name: "controller/a", folder: "controller/a"}
+		lone     = job{name: loneJobs[0], folder: "test/e2e/packages"}
 		quiet    = job{name: "agent/agenttest", folder: "agent/agenttest"}
 		idle     = job{name: "cross"}
 		packaged = job{name: "test/e2e/packages/TestA", folder: "test/e2e/packages"}
@@ -37,6 +38,8 @@ func TestAJobStartsWhenTheMachineHasRoom(t *testing.T) {
 		{"a quiet job beside another kind", quiet, 0.1, []runningJob{waits(plain)}, false},
 		{"a quiet job beside a quiet one that waits", quiet, 1, []runningJob{waits(quiet)}, true},
 		{"a quiet job beside a quiet one that works", quiet, 1, []runningJob{started(quiet)}, false},
+		{"beside a lone job", plain, 0.1, []runningJob{waits(lone)}, false},
+		{"a lone job beside another", lone, 0.1, []runningJob{waits(plain)}, false},
 		{"beside an idle job", quiet, 1, []runningJob{computes(idle)}, true},
 		{"an idle job on a full machine", idle, 2, []runningJob{computes(plain)}, true},
 		{"a second idle job", idle, 2, []runningJob{waits(idle)}, false},
@@ -77,8 +80,8 @@ func TestEachExceptionNamesAJob(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, name := range slices.Concat(quietJobs, turnTakers[0], turnTakers[1]) {
-		if !slices.ContainsFunc(jobs, func(j job) bool { return j.isAmong([]string{name}) }) {
+	for _, name := range slices.Concat(quietJobs, loneJobs, turnTakers[0], turnTakers[1]) {
+		if !slices.ContainsFunc(jobs, func(j job) bool { return j.name == name || j.folder == name }) {
 			t.Errorf("%s: got no job of that folder or target, want one", name)
 		}
 	}
