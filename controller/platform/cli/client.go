@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -170,7 +171,9 @@ func (c *client) send(ctx context.Context, q call) (*answer, error) {
 	if q.Method == http.MethodPost && q.Header.Get("Idempotency-Key") == "" {
 		q.Header.Set("Idempotency-Key", rand.Text())
 	}
-	var last error
+
+	// made tells that the change was made. No later error may hide that.
+	var last, made error
 	for n, i := range c.order() {
 		server := c.Servers[i]
 		a, err := c.ask(ctx, server, q, payload)
@@ -178,14 +181,20 @@ func (c *client) send(ctx context.Context, q call) (*answer, error) {
 			c.prefer(i)
 			return a, nil
 		}
+
 		f := fault.From(err)
-		// During an upgrade, another controller may serve a path that this one does not know.
-		if f.Code != fault.Unavailable && f.Reason != "no-such-path" {
-			return nil, err
+		switch {
+		case f.Code == fault.Unavailable:
+		case f.Reason == "no-such-path": // during an upgrade, another controller may know it
+		case f.Reason == "behind" && q.Header.Get("Idempotency-Key") != "": // as in the first seconds after a restart
+			made = err
+		default:
+			return nil, cmp.Or(made, err)
 		}
+
 		if ctx.Err() != nil {
 			c.prefer(i + 1) // this one may be hanging, so start the next request elsewhere
-			return nil, timedOut(ctx, err)
+			return nil, cmp.Or(made, timedOut(ctx, err))
 		}
 		// Prefer an error from a controller over "unreachable".
 		if last == nil || f.Reason != "unreachable" {
@@ -195,7 +204,7 @@ func (c *client) send(ctx context.Context, q call) (*answer, error) {
 			c.g.Detail("%s: %s; asking the next controller", server.Host, f.Message)
 		}
 	}
-	return nil, last
+	return nil, cmp.Or(made, last)
 }
 
 func timedOut(ctx context.Context, err error) error {
