@@ -14,8 +14,8 @@ var quietJobs = []string{
 	"test/faults", "drill-rotation", "drill-region", "drill-hsm",
 }
 
-// loneJobs boot several busy machines. Each has its own cgroup, and so gets as much processor time as a whole other job.
-var loneJobs = []string{"test/e2e/packages/TestAnHourUnderSystemd"}
+// loneJobs run so many busy JVMs that they starve any other job: its nodetool then needs more than 30 s.
+var loneJobs = []string{"test/e2e/packages/TestAnHourUnderSystemd", "test/cmd/ringdrill/TestARootIsChangedUnderLoad"}
 
 // idleJobs only compute, and have no timer that could fail them. They get the processor time that other jobs leave.
 var idleJobs = []string{"cross", "analyse", "lint-deploy", "proto-tools", "test-kms"}
