@@ -186,8 +186,11 @@ func (c *client) send(ctx context.Context, q call) (*answer, error) {
 		switch {
 		case f.Code == fault.Unavailable:
 		case f.Reason == "no-such-path": // during an upgrade, another controller may know it
-		case f.Reason == "behind" && q.Header.Get("Idempotency-Key") != "": // as in the first seconds after a restart
-			made = err
+		case f.Reason == "behind": // as in the first seconds after a restart
+			made = f.Do("wait a few seconds, and look at the result before you repeat the command")
+			if q.Header.Get("Idempotency-Key") == "" {
+				return nil, made
+			}
 		default:
 			return nil, cmp.Or(made, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"strings"
 	"testing"
 
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -41,6 +42,7 @@ func TestTheNextControllerShowsAChangeThatTheFirstCannot(t *testing.T) {
 	}{
 		{"the next one has the result", http.MethodPost, nil, "", 2},
 		{"the next one has no quorum", http.MethodPost, fault.New(fault.Unavailable, "no-quorum", "none"), "behind", 2},
+		{"the next one is behind too", http.MethodPost, behind, "behind", 2},
 		{"the next one refuses", http.MethodPost, fault.New(fault.Conflict, "exists", "it exists"), "behind", 2},
 		{"a request without a key is not repeated", http.MethodPut, nil, "behind", 1},
 	} {
@@ -52,6 +54,9 @@ func TestTheNextControllerShowsAChangeThatTheFirstCannot(t *testing.T) {
 			var reason string
 			if _, err := c.send(t.Context(), call{Method: tc.method, Path: "/v1/system/users"}); err != nil {
 				reason = fault.From(err).Reason
+				if got, want := fault.From(err).Remedy, "wait a few seconds"; !strings.HasPrefix(got, want) {
+					t.Errorf("remedy: got %q, want it to begin with %q", got, want)
+				}
 			}
 
 			if reason != tc.wantReason {
