@@ -14,7 +14,7 @@ var quietJobs = []string{
 	"test/faults", "drill-rotation", "drill-region", "drill-hsm",
 }
 
-// loneJobs run so many busy JVMs that they starve any other job: its nodetool then needs more than 30 s.
+// loneJobs run many busy JVMs. Processor time cannot show how many threads wait, so they run only beside idle jobs.
 var loneJobs = []string{"test/e2e/packages/TestAnHourUnderSystemd", "test/cmd/ringdrill/TestARootIsChangedUnderLoad"}
 
 // idleJobs only compute, and have no timer that could fail them. They get the processor time that other jobs leave.
@@ -48,11 +48,13 @@ func (j job) isLone() bool { return slices.Contains(loneJobs, j.name) }
 func (j job) isInProcess() bool { return j.name == j.folder && !isScenarioFolder(j.folder) }
 
 // expectedLoad is the number of cores that a job kept busy in its last run. One that has no measurement counts as one core.
+// So does, at least, one that did not pass: it may have ended before its heavy part.
 func (e entry) expectedLoad() float64 {
+	load := float64(e.Processor) / float64(max(e.Seconds, 1))
 	if e.Processor == 0 || e.Result != passed {
-		return 1
+		return max(load, 1)
 	}
-	return float64(e.Processor) / float64(max(e.Seconds, 1))
+	return load
 }
 
 // A runningJob is a job with what it has used so far.

@@ -86,3 +86,20 @@ func TestEachExceptionNamesAJob(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedJobIsExpectedToNeedAtLeastOneCore(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		last entry
+		want float64
+	}{
+		{"never run", entry{}, 1},
+		{"passed, and waited", entry{Result: passed, Seconds: 100, Processor: 25}, 0.25},
+		{"failed, and waited", entry{Result: failed, Seconds: 100, Processor: 25}, 1},
+		{"failed, and computed", entry{Result: failed, Seconds: 100, Processor: 150}, 1.5},
+	} {
+		if got := c.last.expectedLoad(); got != c.want {
+			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
+		}
+	}
+}
