@@ -215,7 +215,7 @@ test-pipelines: ## the GitHub Action, the GitLab component and the Jenkins step 
 mutants: ## take each gate of the code out in turn: the tests of its package must notice (UPDATE=1 saves which test did)
 	CSM_TEST_MUTANTS=all $(TEST) -timeout 4h -count=1 -v ./test/model/mutants $(if $(UPDATE),-update)
 
-test-full: job-runner $(if $(LIST),,setup) ## every test and drill, continuing the last run (hours; root). MINUTES=60, ONLY=rings,drill, SINCE=main or SHARD=2/6 choose a part; LIST=1 only lists
+test-full: job-runner $(if $(LIST),,setup) ## every test and drill, continuing the last run (8 hours on two cores; root). MINUTES=60, ONLY=rings,drill, SINCE=main or SHARD=2/6 choose a part; LIST=1 only lists
 	@exec $(JOBS) -minutes '$(or $(MINUTES),0)' -shard '$(SHARD)' -since '$(SINCE)'
 
 # The jobs of test-full that no other target covers
