@@ -31,7 +31,14 @@ func TestSixteenYearsNeedOneDecision(t *testing.T) {
 	s.await("the retire of the old system root", s.inPhase("--system", "done"))
 	s.liveUntil(16 * year)
 
-	s.csm("audit retention run --wait") // the last jump may have outlasted a queued run
+	// The last jump may have outlasted a queued run of archiving, or have started one.
+	s.await("a run of archiving", func() error {
+		_, err := s.try("audit retention run --wait")
+		if err != nil && !strings.Contains(err.Error(), "is already doing this") {
+			s.must(err)
+		}
+		return err
+	})
 
 	// Skipped seconds cause elections, and each new leader starts the five minutes before a resolution again.
 	s.csm("notify settings --resolve-after 1s")
