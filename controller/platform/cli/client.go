@@ -187,10 +187,12 @@ func (c *client) send(ctx context.Context, q call) (*answer, error) {
 		case f.Code == fault.Unavailable:
 		case f.Reason == "no-such-path": // during an upgrade, another controller may know it
 		case f.Reason == "behind": // as in the first seconds after a restart
-			made = f.Do("wait a few seconds, and look at the result before you repeat the command")
+			made = f.Do("before you repeat the command, look at its result with --consistent")
 			if q.Header.Get("Idempotency-Key") == "" {
 				return nil, made
 			}
+		case f.Reason == "token-shown": // the controller's advice is for those who choose the key
+			return nil, f.Do("revoke that token, and repeat the command")
 		default:
 			return nil, cmp.Or(made, err)
 		}

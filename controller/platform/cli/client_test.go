@@ -44,6 +44,7 @@ func TestTheNextControllerShowsAChangeThatTheFirstCannot(t *testing.T) {
 		{"the next one has no quorum", http.MethodPost, fault.New(fault.Unavailable, "no-quorum", "none"), "behind", 2},
 		{"the next one is behind too", http.MethodPost, behind, "behind", 2},
 		{"the next one refuses", http.MethodPost, fault.New(fault.Conflict, "exists", "it exists"), "behind", 2},
+		{"its token is lost", http.MethodPost, fault.New(fault.Conflict, "token-shown", "shown once"), "token-shown", 2},
 		{"a request without a key is not repeated", http.MethodPut, nil, "behind", 1},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -54,8 +55,8 @@ func TestTheNextControllerShowsAChangeThatTheFirstCannot(t *testing.T) {
 			var reason string
 			if _, err := c.send(t.Context(), call{Method: tc.method, Path: "/v1/system/users"}); err != nil {
 				reason = fault.From(err).Reason
-				if got, want := fault.From(err).Remedy, "wait a few seconds"; !strings.HasPrefix(got, want) {
-					t.Errorf("remedy: got %q, want it to begin with %q", got, want)
+				if got, want := fault.From(err).Remedy, "repeat the command"; !strings.Contains(got, want) {
+					t.Errorf("remedy: got %q, want it to say when to %s", got, want)
 				}
 			}
 
