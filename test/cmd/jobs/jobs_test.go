@@ -87,6 +87,31 @@ func TestARunContinuesFromTheRecordOfAnotherMachine(t *testing.T) {
 	}
 }
 
+func TestAJobThatPassesOnEditedSourcesRunsAgain(t *testing.T) {
+	r := runner{dir: t.TempDir(), commit: "abc", cores: 2, continues: true, out: t.Output(), hasChanged: func() bool { return true }}
+	if err := r.run(t.Context(), []job{shell("a", "true")}); err != nil {
+		t.Fatal(err)
+	}
+
+	r.hasChanged = nil
+	if err := r.run(t.Context(), []job{shell("a", "false")}); err == nil {
+		t.Error("run without the edit: got no error, want the job to run and fail")
+	}
+}
+
+func TestADamagedRecordNamesItsRemedy(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "record.json")
+
+	for _, text := range []string{"", "null", `{"a": {`} {
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := readRecord(path); err == nil || !strings.Contains(err.Error(), "delete it") {
+			t.Errorf("%q: got %v, want the advice to delete it", text, err)
+		}
+	}
+}
+
 func TestRunsSideBySideLoseNoResult(t *testing.T) {
 	const want = 20
 	r := runner{dir: t.TempDir()}
@@ -176,6 +201,7 @@ func TestAChoiceSelectsByNameAndShard(t *testing.T) {
 
 	for c, want := range map[choice][]string{
 		{}: {"a/x", "a/y", "b/x", "c"}, {only: "^a/,c"}: {"a/x", "a/y", "c"}, {shard: "1/2"}: {"a/x", "b/x"}, {shard: "2/2"}: {"a/y", "c"},
+		{only: "c,"}: {"c"}, {only: "c,z"}: nil, {only: "c", shard: "1/2"}: nil,
 		{only: "z"}: nil, {only: "("}: nil, {shard: "3/2"}: nil, {shard: "0/2"}: nil, {shard: "1/2x"}: nil, {shard: "2"}: nil,
 	} {
 		got, err := c.choose(all)

@@ -44,7 +44,11 @@ func main() {
 	flag.BoolVar(&o.onlyList, "list", false, "print the jobs in their order with their last results, and run none")
 	flag.Parse()
 
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	defer stop()
 
 	if err := start(ctx, o); err != nil {
@@ -74,6 +78,10 @@ func start(ctx context.Context, o options) error {
 	if o.isFullTier() {
 		r.saved, r.isFullTier = savedRecord, true
 		r.continues = o.only == ""
+		r.hasChanged = func() bool {
+			now, err := nameCommit(ctx)
+			return err != nil || now != commit
+		}
 	}
 
 	if o.onlyList {
@@ -107,7 +115,7 @@ func nameCommit(ctx context.Context) (string, error) {
 	}
 
 	if changes != "" {
-		return commit + "-dirty", nil
+		return commit + dirty, nil
 	}
 	return commit, nil
 }
@@ -116,6 +124,7 @@ func nameCommit(ctx context.Context) (string, error) {
 func output(ctx context.Context, name string, args ...string) (string, error) {
 	command := exec.CommandContext(ctx, name, args...)
 	command.Stderr = os.Stderr
+	command.Env = append(os.Environ(), "GIT_OPTIONAL_LOCKS=0") // the user may commit at the same time
 
 	out, err := command.Output()
 	if err != nil {

@@ -26,6 +26,9 @@ const (
 	skipped  = "skipped"
 )
 
+// dirty ends the name of a commit whose sources have changes.
+const dirty = "-dirty"
+
 // An entry is the last run of a job.
 type entry struct {
 	Commit  string `json:"commit"`
@@ -45,11 +48,12 @@ func readRecord(path string) (record, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return r, nil
 	}
-	if err == nil {
-		err = json.Unmarshal(data, &r)
-	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
+		return nil, fmt.Errorf("read the record: %w", err)
+	}
+
+	if err := json.Unmarshal(data, &r); err != nil || r == nil {
+		return nil, fmt.Errorf("%s is damaged; delete it, and all jobs run again", path)
 	}
 	return r, nil
 }
@@ -82,9 +86,9 @@ type choice struct{ only, shard string }
 
 // choose takes all jobs sorted by name, so that a shard is the same on every machine.
 func (c choice) choose(all []job) (chosen []job, _ error) {
-	only, err := regexp.Compile(strings.ReplaceAll(c.only, ",", "|"))
+	only, err := c.patterns(all)
 	if err != nil {
-		return nil, fmt.Errorf("ONLY=%s: %w", c.only, err)
+		return nil, err
 	}
 
 	var part, parts int
@@ -95,17 +99,34 @@ func (c choice) choose(all []job) (chosen []job, _ error) {
 	}
 
 	for i, j := range all {
-		if i%parts == part-1 && only.MatchString(j.name) {
+		isNamed := slices.ContainsFunc(only, func(p *regexp.Regexp) bool { return p.MatchString(j.name) })
+		if i%parts == part-1 && (isNamed || len(only) == 0) {
 			chosen = append(chosen, j)
 		}
 	}
 	if len(chosen) == 0 {
-		return nil, errors.New("no job matches; `make test-full LIST=1` prints their names")
+		return nil, fmt.Errorf("SHARD=%s has none of the jobs", shard)
 	}
 	return chosen, nil
 }
 
+// patterns returns the expressions of only. It refuses one that matches no job, so that a typing error skips no test.
+func (c choice) patterns(all []job) (patterns []*regexp.Regexp, _ error) {
+	for text := range strings.FieldsFuncSeq(c.only, func(r rune) bool { return r == ',' }) {
+		pattern, err := regexp.Compile(text)
+		if err != nil {
+			return nil, fmt.Errorf("ONLY=%s: %w", c.only, err)
+		}
+		if !slices.ContainsFunc(all, func(j job) bool { return pattern.MatchString(j.name) }) {
+			return nil, fmt.Errorf("%s matches no job of this target; LIST=1 without ONLY prints their names", text)
+		}
+
+		patterns = append(patterns, pattern)
+	}
+	return patterns, nil
+}
+
 // hasPassed reports whether a job has passed on exactly these sources. That is unknown for a tree with changes.
 func (r record) hasPassed(j job, commit string) bool {
-	return r[j.name].Result == passed && r[j.name].Commit == commit && !strings.HasSuffix(commit, "-dirty")
+	return r[j.name].Result == passed && r[j.name].Commit == commit && !strings.HasSuffix(commit, dirty)
 }

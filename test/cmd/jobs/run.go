@@ -36,6 +36,8 @@ type runner struct {
 	isFullTier bool
 	// continues leaves out the jobs that have passed on this commit.
 	continues bool
+	// hasChanged, if set, reports whether the sources now differ from commit. Jobs read them while they run.
+	hasChanged func() bool
 	// isolates gives each job its own network, which needs root.
 	isolates bool
 
@@ -248,6 +250,9 @@ func (r *runner) judge(a *attempt) entry {
 	e := entry{Commit: r.commit, Result: passed, Time: a.began.UTC()}
 	e.Seconds = int(math.Round(time.Since(a.began).Seconds()))
 	e.Processor = int(math.Round(a.meter.total.Seconds()))
+	if r.hasChanged != nil && r.hasChanged() {
+		e.Commit = strings.TrimSuffix(r.commit, dirty) + dirty
+	}
 
 	switch {
 	case a.timedOut:
