@@ -35,6 +35,7 @@ func TestCommandsWorkThroughAControllerThatHasJustRestarted(t *testing.T) {
 		if err != nil {
 			t.Fatalf("csm user create: %v\n%s", err, details)
 		}
+		w.csm("user", "get", user, "--consistent")
 		w.csm("access", "grant", "developer", user, "-T", "default")
 		w.csm("user", "link", user)
 
