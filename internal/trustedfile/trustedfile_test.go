@@ -41,3 +41,16 @@ func TestCheckNamesWhatOthersCanChange(t *testing.T) {
 		}
 	}
 }
+
+func TestOthersCanReplaceALinkInAnOpenFolder(t *testing.T) {
+	file, folder := filepath.Join(t.TempDir(), "program"), t.TempDir()
+	link := filepath.Join(folder, "link")
+	if err := errors.Join(os.WriteFile(file, nil, 0o700), os.Symlink(file, link), os.Chmod(folder, 0o777)); err != nil {
+		t.Fatal(err)
+	}
+
+	_, err := trustedfile.Check(link)
+	if unsafe, ok := errors.AsType[*trustedfile.UnsafeError](err); !ok || unsafe.Path != folder {
+		t.Errorf("got %v, want that another user can change %s", err, folder)
+	}
+}
