@@ -85,7 +85,11 @@ func (s *System) postAs(ctx context.Context, token, path string, body map[string
 	if token != "" {
 		q.Header.Set("Authorization", "Bearer "+token)
 	}
-	response, err := s.API.Client.Do(q)
+
+	client := *s.API.Client
+	client.Timeout = 2 * time.Minute // the first login generates an RSA-4096 key
+
+	response, err := client.Do(q)
 	if err != nil {
 		return err
 	}
