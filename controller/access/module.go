@@ -120,6 +120,7 @@ CREATE TABLE person_roles (
 			{Tables: "group_members admins admin_closed_certificates person_roles holder_logins", Readable: "Groups and administrators",
 				Kept: "they belong to the system"},
 		},
+		AccessTables: "applications role_bindings custom_roles group_members admins admin_closed_certificates person_roles",
 		DeleteTenant: deleteTenant, DeleteOrder: 5,
 	}
 }

@@ -59,8 +59,8 @@ type BindingVerdict struct {
 }
 
 func (s *api) checks() {
-	rest.Handle(s.API, huma.Operation{OperationID: "canI", Method: http.MethodPost, Path: "/v1/whoami:canI", Tags: tags,
-		Summary: "Check permissions of the caller", Description: "Changes nothing and records nothing."}, rest.Authenticated,
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "canI", Method: http.MethodPost, Path: "/v1/whoami:canI", Tags: tags,
+		Summary: "Check permissions of the caller", Description: "Changes nothing and records nothing."}), rest.Authenticated,
 		func(ctx context.Context, in *struct{ Body AccessChecks }) (*rest.Body[AccessResults], error) {
 			rights, err := s.rights(ctx)
 			if err != nil {
@@ -76,8 +76,8 @@ func (s *api) checks() {
 			}
 			return out, nil
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "explainAccess", Method: http.MethodPost, Path: "/v1/whoami:explain",
-		Tags: tags, Summary: "Explain why a permission holds or not"}, rest.Authenticated, s.explain)
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "explainAccess", Method: http.MethodPost, Path: "/v1/whoami:explain",
+		Tags: tags, Summary: "Explain why a permission holds or not"}), rest.Authenticated, s.explain)
 }
 
 func (s *api) check(ctx context.Context, rights *rbac.Rights, c AccessCheck) (AccessResult, error) {

@@ -94,6 +94,7 @@ func Module() state.Module {
 			{Tables: "approvals first_approvers", Readable: "Approvals, with the request that waits, its names and the reasons",
 				Kept: "the deletion itself may run under one, and old ones are pruned"},
 		},
+		AccessTables: "approval_rules approver_counts approvals first_approvers",
 	}
 }
 

@@ -187,6 +187,7 @@ func Module(hooks Hooks) state.Module {
 		TenantData: []state.TenantData{{Tables: "login_users login_groups login_factors login_links login_sessions login_api_keys",
 			Readable: "Users with their groups and sessions, and the scopes of their API keys", Kept: "they belong to the system"}},
 		SystemTables: "login_token_keys login_moved_factors login_renewing_keys",
+		AccessTables: "login_users login_groups login_factors login_sessions login_api_keys login_token_keys login_renewing_keys",
 	}
 }
 

@@ -34,5 +34,6 @@ func Module(kinds Kinds) state.Module {
 		Commands:     func(r *state.Registry) { r.OnCreate(kinds.recordCreation) },
 		TenantData:   []state.TenantData{{Tables: "credential_makers.name", Since: Schema, Readable: "Which user made which credential"}},
 		SystemTables: "person_links",
+		AccessTables: "person_links",
 	}
 }

@@ -85,6 +85,7 @@ func Module() state.Module {
 				Kept: "the name is never used again"},
 			{Tables: "tenant_issue_counts.tenant", Since: state.ThoroughDeletion, Readable: "Daily counts of certificates"},
 		},
+		AccessTables: "tenants",
 	}
 }
 

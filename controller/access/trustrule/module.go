@@ -62,7 +62,8 @@ func Module() state.Module {
 			stored.Handle(r, Schema, ruleSet, applySet)
 			stored.Handle(r, Schema, ruleDeleted, stored.Deleter[*clusterv1.DeleteTrustRule](Kind))
 		},
-		DeleteOrder: 6,
+		AccessTables: Kind.Table,
+		DeleteOrder:  6,
 	})
 }
 

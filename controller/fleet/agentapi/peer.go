@@ -69,6 +69,11 @@ func (s *Server) admit(ctx context.Context, method string) (context.Context, err
 			leaf.NotAfter.UTC().Format(time.RFC3339)).
 			Do("renew it: that is possible until %s", leaf.NotAfter.Add(RenewalGrace).UTC().Format(time.RFC3339))
 	}
+	if !checkedInApply[method] { // this controller may not know yet that the agent was suspended or revoked
+		if err := s.Linearize(ctx); err != nil {
+			return ctx, err
+		}
+	}
 	c, err := s.Fleet.Caller(ctx, uid, incarnation)
 	if fault.Is(err, fault.Unauthenticated) {
 		c, err = readWithCatchUp(ctx, s, func() (record.Caller, error) { return s.Fleet.Caller(ctx, uid, incarnation) })
@@ -81,6 +86,19 @@ func (s *Server) admit(ctx context.Context, method string) (context.Context, err
 		return ctx, err
 	}
 	return context.WithValue(ctx, callerKey{}, caller{Caller: c, id: id, leaf: leaf.RawSubjectPublicKeyInfo, cert: leaf}), nil
+}
+
+// checkedInApply lists the calls whose only effects are commands that check the agent's state themselves.
+var checkedInApply = map[string]bool{
+	agentv1.AgentService_Sync_FullMethodName:             true,
+	agentv1.AgentService_RenewIdentity_FullMethodName:    true,
+	agentv1.AgentService_ClaimMove_FullMethodName:        true,
+	agentv1.AgentService_IssueCertificate_FullMethodName: true,
+	agentv1.AgentService_PlaceOrder_FullMethodName:       true,
+	agentv1.AgentService_RequestProofs_FullMethodName:    true,
+	agentv1.AgentService_IssueProbe_FullMethodName:       true,
+	agentv1.AgentService_ReportProof_FullMethodName:      true,
+	agentv1.AgentService_ReportMove_FullMethodName:       true,
 }
 
 var forSuspended = map[string]bool{agentv1.AgentService_Sync_FullMethodName: true, agentv1.AgentService_ReportMove_FullMethodName: true}

@@ -36,6 +36,9 @@ func (s *Issuance) observe(template string, err error, began time.Time) {
 	if s.options.Observe == nil {
 		return
 	}
+	if fault.HasReason(err, state.AccessOutdated) { // the request runs again
+		return
+	}
 	reason := ""
 	if err != nil {
 		reason = fault.From(err).Reason

@@ -62,7 +62,7 @@ type Config struct {
 	Fatal func(error)
 	// StallLimit is how long the disk may hang before Fatal is called. DefaultStallLimit when zero.
 	StallLimit time.Duration
-	// MinWriteTimeout extends the timeouts of all proposals, for a caller that cannot retry them. Optional.
+	// MinWriteTimeout extends the timeouts of all proposals and of Linearize, for a caller that cannot retry them. Optional.
 	MinWriteTimeout time.Duration
 
 	// Tracer is nil if tracing is off.
@@ -114,8 +114,8 @@ const (
 	// MaxCommand is the largest command. MaxInFlight limits the pending proposals at one controller. Both are in bytes.
 	MaxCommand  = 128 << 10
 	MaxInFlight = 8 << 20
-	// DefaultTimeout is the default timeout of a proposal.
-	DefaultTimeout = 5 * time.Second
+	// DefaultTimeout is how long a proposal or a read waits for a quorum. Its client then has the refusal within five seconds.
+	DefaultTimeout = 4750 * time.Millisecond
 	// MaxClockOffset is how far a member's clock may differ from the majority's.
 	MaxClockOffset = 10 * time.Minute
 )

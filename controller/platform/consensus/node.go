@@ -36,6 +36,7 @@ type Node struct {
 	snaps raft.SnapshotStore
 	raft  *raft.Raft
 	net   *raft.NetworkTransport
+	acks  *transport.Acks
 	grpc  *grpc.Server
 	talk  *gossip.Gossip
 	pilot *autopilot.Autopilot
@@ -219,8 +220,9 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 		}
 	}
 	replication := transport.Replication{NetworkTransport: n.net, AskAgain: conf.ElectionTimeout * 2 / 3} // by then the next voter has had its turn; see silence
+	n.acks = transport.NewAcks(transport.NewGate(replication, n.muted, n.follows, n.ctx.Done()))
 	if n.raft, err = raft.NewRaft(conf, watchdog.FSM{Stepping: tracedStore{n.store, n.cfg.Tracer}, Dog: n.dog}, cached,
-		stable, snaps, transport.NewGate(replication, n.muted, n.follows, n.ctx.Done())); err != nil {
+		stable, snaps, n.acks); err != nil {
 		return fault.Wrap(err, fault.Internal, "raft", "raft cannot start")
 	}
 	n.gather.Apply = n.raft.Apply

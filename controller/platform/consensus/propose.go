@@ -90,6 +90,9 @@ func (n *Node) Propose(ctx context.Context, p state.Proposal) (_ state.Result, e
 			if !maybe {
 				return state.Result{}, a.why
 			}
+			if a.why.Reason == state.AccessOutdated { // no later attempt can learn what became of the earlier one
+				return state.Result{}, n.gaveUp(ctx, a, maybe, e)
+			}
 		case unknown:
 			maybe = true
 		}
@@ -182,6 +185,9 @@ func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
 	if unfit != nil && e.Kind != termStart {
 		return attempt{class: notApplied, why: unfit}
 	}
+	if a, ok := n.checkAuthorized(e); !ok {
+		return a
+	}
 	deadline, bounded := ctx.Deadline()
 	if !bounded {
 		deadline = time.Now().Add(DefaultTimeout)
@@ -216,6 +222,25 @@ func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
 	case <-ctx.Done():
 		return missed(unknown, "timeout", "the log did not take it in time")
 	}
+}
+
+// checkAuthorized refuses a command whose caller may have lost access before its request began. A leader has applied all that was
+// acknowledged once its term has started. If it was deposed without knowing, the entry cannot commit in this term.
+func (n *Node) checkAuthorized(e *clusterv1.Envelope) (_ attempt, ok bool) {
+	if e.AuthorizedAt == 0 {
+		return attempt{}, true
+	}
+
+	term := n.raft.CurrentTerm()
+	if n.leaders.ready.Load() != term {
+		return missed(notApplied, "no-leader", "%s has only begun to lead", n.cfg.Name), false
+	}
+	if why := n.store.CheckAuthorized(e.AuthorizedAt); why != nil {
+		return attempt{class: refused, why: why}, false
+	}
+
+	e.CheckedInTerm = term
+	return attempt{}, true
 }
 
 var runGroup = state.Kind(&clusterv1.RunGroup{})

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -67,13 +68,52 @@ func (n *Node) readIndex(ctx context.Context) (index, term uint64, err error) {
 		return 0, 0, fault.New(fault.Unavailable, "no-leader", "%s does not lead, or has only begun to", n.cfg.Name).Do("try again")
 	}
 	index = n.store.Applied()
-	if err := n.verifying.do(ctx, func() error { return n.raft.VerifyLeader().Error() }); err != nil {
+	if err := n.verifying.do(ctx, n.verifyLeader); err != nil {
 		return 0, 0, fault.Wrap(err, fault.Unavailable, "no-leader", "%s could not prove that it leads", n.cfg.Name).Do("try again")
 	}
 	if n.raft.CurrentTerm() != term {
 		return 0, 0, fault.New(fault.Unavailable, "no-leader", "the term changed meanwhile").Do("try again")
 	}
 	return index, term, nil
+}
+
+// verifyLeader returns nil once a majority has followed this leader at some time after the call.
+//
+// Raft's VerifyLeader sends the heartbeats, but also counts answers to earlier requests. A leader that was paused finds those in
+// its sockets, although the others have elected another one since.
+func (n *Node) verifyLeader() error {
+	began, term, reign := time.Now(), n.raft.CurrentTerm(), n.leaders.present()
+	if err := n.raft.VerifyLeader().Error(); err != nil {
+		return err
+	}
+
+	conf := n.raft.GetConfiguration()
+	if err := conf.Error(); err != nil {
+		return err
+	}
+	others, need := restOfMajority(conf.Configuration(), raft.ServerID(n.cfg.NodeID))
+
+	ctx, cancel := context.WithTimeout(reign, DefaultTimeout)
+	defer cancel()
+	if !n.acks.Await(ctx, others, need, term, began) {
+		return raft.ErrLeadershipLost
+	}
+	return nil
+}
+
+// restOfMajority returns the voters besides self, and how many of them form a majority with it.
+func restOfMajority(c raft.Configuration, self raft.ServerID) (others []raft.ServerID, need int) {
+	own := 0
+	for _, s := range c.Servers {
+		switch {
+		case s.Suffrage != raft.Voter:
+		case s.ID == self:
+			own = 1
+		default:
+			others = append(others, s.ID)
+		}
+	}
+	return others, (len(others)+own)/2 + 1 - own
 }
 
 // ReadIndex implements the leader's side.
@@ -85,13 +125,11 @@ func (s service) ReadIndex(ctx context.Context, _ *clusterv1.ReadIndexRequest) (
 	return &clusterv1.ReadIndexResponse{Index: index, Term: term}, nil
 }
 
-// Linearize implements Quorum. Without a deadline it waits for 5 s.
+// Linearize implements Quorum. It gives up after DefaultTimeout, so that a client has time left for another controller.
 func (n *Node) Linearize(ctx context.Context) error {
-	if _, bounded := ctx.Deadline(); !bounded {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, DefaultTimeout)
-		defer cancel()
-	}
+	ctx, cancel := context.WithTimeout(ctx, max(DefaultTimeout, n.cfg.MinWriteTimeout))
+	defer cancel()
+
 	for try := 0; ; try++ {
 		changed := n.leaders.wait()
 		index, err := n.askIndex(ctx)

@@ -42,6 +42,8 @@ type world struct {
 	boxes  []*box
 	tune   tuning
 	logger *slog.Logger
+	// tokensAreAccess makes each box.write a change of access.
+	tokensAreAccess bool
 }
 
 // box is one controller: its folder, key and address survive its Node.
@@ -171,8 +173,12 @@ func (b *box) open(bootstrap bool) error {
 }
 
 func (b *box) openStore(ctx context.Context) (*state.Store, error) {
+	own := Module()
+	if b.w.tokensAreAccess {
+		own.AccessTables = "controller_join_tokens"
+	}
 	return state.Open(ctx, state.Options{Dir: startup.StateDir(b.dir), ClusterID: b.w.id, NodeID: b.nodeID,
-		Modules: append([]state.Module{Module()}, b.more...),
+		Modules: append([]state.Module{own}, b.more...),
 		Checked: true, Fatal: func(err error) { b.w.t.Errorf("%s: %v", b.name, err) }})
 }
 

@@ -41,9 +41,11 @@ func New(inner state.Log, store *state.Store) *Log { return &Log{inner: inner, s
 type write struct {
 	log     *Log
 	encoded []byte
-	result  state.Result
-	err     error
-	done    chan struct{}
+	// authorizedAt is that of the proposal.
+	authorizedAt uint64
+	result       state.Result
+	err          error
+	done         chan struct{}
 }
 
 // Propose implements state.Log.
@@ -58,7 +60,7 @@ func (l *Log) Propose(ctx context.Context, p state.Proposal) (state.Result, erro
 	if err != nil || len(encoded) > maxPart {
 		return l.inner.Propose(ctx, p)
 	}
-	w := &write{log: l, encoded: encoded, done: make(chan struct{})}
+	w := &write{log: l, encoded: encoded, authorizedAt: p.AuthorizedAt, done: make(chan struct{})}
 	if m == nil || !m.arrive(w) {
 		group := l.join(w)
 		if len(group) == 1 {
@@ -94,8 +96,15 @@ func (l *Log) join(w *write) []*write {
 func (l *Log) send(writes []*write) {
 	for len(writes) > 0 {
 		c := nextGroup(writes)
-		res, err := l.inner.Propose(context.Background(), state.Proposal{Command: c, Actor: "system", Whole: true})
-		for n, w := range writes[:len(c.Envelopes)] {
+		group := writes[:len(c.Envelopes)]
+		res, err := l.inner.Propose(context.Background(),
+			state.Proposal{Command: c, Actor: "system", Whole: true, AuthorizedAt: oldestAuthorization(group)})
+		if fault.HasReason(err, state.AccessOutdated) {
+			writes = refuseUnconfirmed(writes, err)
+			continue
+		}
+
+		for n, w := range group {
 			if w.err = err; err == nil {
 				w.result, w.err = state.PartResult(res, n)
 			}
@@ -110,6 +119,32 @@ func (l *Log) send(writes []*write) {
 			return
 		}
 	}
+}
+
+// oldestAuthorization returns the lowest Proposal.AuthorizedAt of the writes that have one, or 0.
+func oldestAuthorization(writes []*write) (oldest uint64) {
+	for _, w := range writes {
+		if oldest == 0 {
+			oldest = w.authorizedAt
+		}
+		if w.authorizedAt != 0 {
+			oldest = min(oldest, w.authorizedAt)
+		}
+	}
+	return oldest
+}
+
+// refuseUnconfirmed ends the writes that have a Proposal.AuthorizedAt, and returns the others.
+func refuseUnconfirmed(writes []*write, refusal error) (others []*write) {
+	for _, w := range writes {
+		if w.authorizedAt == 0 {
+			others = append(others, w)
+			continue
+		}
+		w.err = refusal
+		close(w.done)
+	}
+	return others
 }
 
 // nextGroup returns the command for the first writes that fit into one entry.

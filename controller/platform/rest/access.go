@@ -3,7 +3,6 @@ package rest
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"io"
@@ -47,6 +46,9 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 	closed := permission != Public
 	key := "address " + host(r.RemoteAddr)
 	if closed {
+		if err := s.State.WaitApplied(r.Context(), q.saw); err != nil { // caches learn of an entry just after it is applied
+			return err
+		}
 		_, expired := ctx.Operation().Metadata[expiredToo]
 		who, err := s.authenticate(r, expired)
 		if err != nil {
@@ -67,7 +69,10 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 		return tooMany(w, wait)
 	}
 	if !closed {
-		return s.readBody(q, r)
+		if err := s.readBody(q, r); err != nil {
+			return err
+		}
+		return s.confirmPublic(r)
 	}
 	q.api = s
 	if err := s.authorizeRequest(r, ctx.Operation(), permission); err != nil {
@@ -85,13 +90,11 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 	if IsWatch(r) {
 		q.Leave()
 	}
-	if err := s.freshness(r, w); err != nil {
+	if err := s.confirmAccess(r, ctx.Operation(), permission); err != nil {
 		return err
 	}
-	if r.URL.Query().Get("consistency") == "linearizable" { // a role may have just been revoked
-		if err := s.authorizeURL(r, ctx.Operation(), permission); err != nil {
-			return err
-		}
+	if err := s.freshness(r, w); err != nil {
+		return err
 	}
 	return cmp.Or(s.scopeExists(r), checkWatchable(r, ctx.Operation()))
 }
@@ -144,15 +147,10 @@ func idempotencyOf(actor, path, key string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// freshness applies the consistency parameter, "stale" (the default) or "linearizable", and sets the CSM-Age header.
+// freshness checks the consistency parameter, "stale" (the default) or "linearizable", and sets the CSM-Age header.
 func (s *API) freshness(r *http.Request, w http.ResponseWriter) error {
 	switch c := r.URL.Query().Get("consistency"); c {
-	case "", "stale":
-	case "linearizable":
-		RequestOf(r.Context()).Leave()
-		if err := s.linearize(r.Context()); err != nil {
-			return err
-		}
+	case "", "stale", "linearizable":
 	default:
 		return fault.New(fault.Invalid, "bad-consistency", "there is no consistency %.40q", c).Do("use stale or linearizable")
 	}
@@ -162,17 +160,6 @@ func (s *API) freshness(r *http.Request, w http.ResponseWriter) error {
 		w.Header().Set(HeaderAge, "unknown")
 	}
 	return nil
-}
-
-// linearizeWithin is the timeout of a linearizable read.
-const linearizeWithin = 5 * time.Second
-
-// linearize waits until this controller has applied all earlier writes. It times out before any client does, so that
-// after a loss of quorum the user learns which controllers to start.
-func (s *API) linearize(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, linearizeWithin)
-	defer cancel()
-	return s.Quorum.Linearize(ctx)
 }
 
 // scopeOf returns the resource or collection in a path, without /v1/ and the verb.

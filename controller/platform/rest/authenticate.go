@@ -21,7 +21,7 @@ func (s *API) authenticate(r *http.Request, expiredToo bool) (*Principal, error)
 		fault.HasReason(err, "admin-certificate-replaced") {
 		// The credential may have just been created or renewed through another controller. Catch up before refusing.
 		RequestOf(r.Context()).Leave()
-		if err := s.linearize(r.Context()); err != nil {
+		if err := s.Quorum.Linearize(r.Context()); err != nil {
 			return nil, err
 		}
 		return s.firstPrincipal(r, expiredToo)

@@ -105,7 +105,7 @@ func (s *API) prepare(op *huma.Operation, permission string, h handler) handlerF
 	} else if hasETag(op, h.output) {
 		h.run = s.tagged(op, h)
 	}
-	h.run = s.intercepted(op, h)
+	h.run = s.confirming(s.intercepted(op, h))
 	return s.answering(op, permission, h)
 }
 

@@ -30,7 +30,7 @@ func (s *API) missing(ctx context.Context, change bool, behind, err error) (agai
 		defer cancel()
 		return s.Quorum.Linearize(ctx) == nil && s.State.Applied() > q.saw, err
 	}
-	if late := s.linearize(ctx); late != nil {
+	if late := s.Quorum.Linearize(ctx); late != nil {
 		return false, late
 	}
 	return s.State.Applied() > q.saw, err

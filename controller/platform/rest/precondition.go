@@ -76,7 +76,7 @@ func (s *API) checkIfMatch(ctx context.Context, pattern string, wanted []string)
 		return nil, fault.New(fault.Stale, "no-etag", "%s has no ETag, so If-Match cannot be checked", path).
 			Do("send the request without If-Match")
 	}
-	if err := s.linearize(ctx); err != nil {
+	if err := s.Quorum.Linearize(ctx); err != nil {
 		return nil, err
 	}
 	revision := s.State.Applied()

@@ -67,6 +67,8 @@ type Request struct {
 	late    atomic.Bool
 	// saw is the applied index at the start of the request.
 	saw uint64
+	// unconfirmed is set until a quorum has confirmed the caller's access.
+	unconfirmed atomic.Pointer[unconfirmed]
 	// Approval is the name of the approval that the request runs under, if any.
 	Approval string
 	// Level goes into the request's commands; see package restriction.
@@ -262,7 +264,7 @@ func (l requestLog) Propose(ctx context.Context, p state.Proposal) (state.Result
 	if _, certificate := p.Command.(*clusterv1.RecordCertificate); p.ID == "" && q.Idempotency != "" && !certificate {
 		p.ID, p.Request = q.commandID(n), q.body[:]
 	}
-	res, err := q.propose(ctx, l.inner, p)
+	res, err := q.proposeAuthorized(ctx, l.inner, p)
 	if err != nil {
 		if res.Index != 0 { // Apply refused the command, and recorded that
 			q.FailureRecorded()

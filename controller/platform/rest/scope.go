@@ -54,7 +54,7 @@ func (s *API) scopeExists(r *http.Request) error {
 	}
 	// It may have just been created through another controller.
 	RequestOf(r.Context()).Leave()
-	if err := s.linearize(r.Context()); err != nil {
+	if err := s.Quorum.Linearize(r.Context()); err != nil {
 		return err
 	}
 	return missing()

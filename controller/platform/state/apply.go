@@ -84,6 +84,9 @@ func (s *Store) applySome(logs []*raft.Log, answers []any) (int, error) {
 		return 0, s.fail(err)
 	}
 	s.head = b.head
+	if b.w.access.seen {
+		s.accessChanged.Store(b.head.applied)
+	}
 	if b.marker {
 		s.startChecksum(b.head.applied)
 	}
@@ -139,7 +142,7 @@ func (b *batch) exec(query string, args ...any) error {
 
 // run returns an error only for errUndo, a failure of this machine, or an entry that this binary does not support.
 func (b *batch) run(logs []*raft.Log, answers []any) (n int, err error) {
-	b.w.Broken = nil
+	b.w.Broken, b.w.access.seen = nil, false
 	if err := b.exec("BEGIN IMMEDIATE"); err != nil {
 		return 0, fmt.Errorf("begin: %w", err)
 	}
@@ -192,8 +195,8 @@ func (b *batch) entry(l *raft.Log) (*clusterv1.Outcome, error) {
 	if err := b.store.checkVersion(e); err != nil {
 		return nil, err
 	}
-	late := b.head.clock > e.Deadline.AsTime().UnixMilli()
-	if b.careful || late || len(e.RequestSha256) > 0 { // otherwise record detects a repeat
+	late := b.checkInTime(l, e)
+	if b.careful || late != nil || len(e.RequestSha256) > 0 { // otherwise record detects a repeat
 		out, taken, err := b.repeat(e)
 		if err != nil || out != nil {
 			return out, err
@@ -202,15 +205,25 @@ func (b *batch) entry(l *raft.Log) (*clusterv1.Outcome, error) {
 			return b.refuse(l, e, taken)
 		}
 	}
-	if late {
-		return b.refuse(l, e, fault.New(fault.Unavailable, "deadline-passed",
-			"the command reached the log after its deadline; nothing was done").
-			Do("ask again; if it happens often, compare the controllers' clocks in `csm status`"))
+	if late != nil {
+		return b.refuse(l, e, late)
 	}
 	if e.Kind == groupKind {
 		return b.performGroup(l, e)
 	}
 	return b.perform(l, e)
+}
+
+// checkInTime refuses a command that took too long to reach the log.
+func (b *batch) checkInTime(l *raft.Log, e *clusterv1.Envelope) *fault.Error {
+	if b.head.clock > e.Deadline.AsTime().UnixMilli() {
+		return fault.New(fault.Unavailable, "deadline-passed", "the command reached the log after its deadline; nothing was done").
+			Do("ask again; if it happens often, compare the controllers' clocks in `csm status`")
+	}
+	if e.CheckedInTerm != 0 && e.CheckedInTerm != l.Term { // another leader may have ended an access between the check and the entry
+		return accessOutdated()
+	}
+	return nil
 }
 
 // refuse audits a command that never reached its handler. Its ID remains unused.

@@ -63,7 +63,7 @@ func NewEnvelope(p Proposal, now time.Time) (*clusterv1.Envelope, error) {
 		Tenant: p.Tenant, Zone: p.Zone, Actor: p.Actor, CorrelationId: p.CorrelationID, Reason: p.Reason,
 		Kind: Kind(p.Command), KindVersion: kindVersion, Command: body, RequestSha256: p.Request,
 		Source: clip.Bytes(p.Source, 64), Resource: clip.Bytes(p.Resource, 512), Sealed: p.Sealed, Precondition: p.Precondition,
-		Level: p.Level,
+		Level: p.Level, AuthorizedAt: p.AuthorizedAt,
 	}
 	return e, checkBounds(e)
 }

@@ -74,6 +74,7 @@ func (s *Store) openGeneration(ctx context.Context, number uint64) (*generation,
 			return h, broken(err)
 		}
 		g.writer.Track = true
+		g.writer.access.tables = accessTablesOf(s.opts.Modules)
 		if err := g.writer.keepLists(&g.lists, s.opts.VerifyDerived); err != nil {
 			return h, err
 		}

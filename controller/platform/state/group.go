@@ -44,7 +44,7 @@ func (r *Registry) mayGroup(kind string, in force) bool {
 
 // EncodePart returns a proposal as an element of RunGroup.Envelopes.
 func EncodePart(p Proposal) ([]byte, error) {
-	p.ID = "part"
+	p.ID, p.AuthorizedAt = "part", 0 // the group's envelope has both
 	e, err := NewEnvelope(p, time.Time{})
 	if err != nil {
 		return nil, err

@@ -27,6 +27,8 @@ type Module struct {
 	// TenantData and SystemTables classify every table of the module. SystemTables hold nothing of a tenant, and are separated by spaces.
 	TenantData   []TenantData
 	SystemTables string
+	// AccessTables are those of its tables that decide who may do what, separated by spaces. See Store.CheckAuthorized.
+	AccessTables string
 	// DeleteTenant runs in the command that deletes a tenant. It does what TenantData cannot declare: it refuses, records events, or
 	// deletes rows that do not name the tenant.
 	DeleteTenant func(a *Apply, tenant string) error
@@ -203,6 +205,9 @@ type Proposal struct {
 	Source, Resource string
 	// Precondition, if not nil, gets the command refused with Changed if its resource was touched after its revision.
 	Precondition *clusterv1.Precondition
+	// AuthorizedAt, if not 0, is the index of the state on which the caller was authorised. The command is refused with
+	// AccessOutdated if access has changed since. rest.Log sets it.
+	AuthorizedAt uint64
 	// Level is the caller's level; see package restriction. rest.Log sets it.
 	Level *clusterv1.RestrictionLevel
 	// Timeout sets the deadline. The default is 5 s and the maximum is 10 min.

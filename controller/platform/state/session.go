@@ -22,6 +22,7 @@ type session struct {
 	// written collects the rows that a command changes. indexed collects the terms of the newest audit events.
 	written rowLog
 	indexed openBlock
+	access  accessWrites
 	// inForce holds the schemas that a reader has seen in force, where they stay. It is nil in the writer, which may roll back.
 	inForce map[int]bool
 	// results is nil outside of View.
@@ -82,6 +83,7 @@ func (s *session) keepLists(shared *derived.Shared, verify bool) error {
 	return s.Hook(func(change sqlite.SQLitePreUpdateData) {
 		s.lists.NoteChange(change)
 		s.written.note(change)
+		s.access.note(change.TableName)
 	}, func() {
 		s.lists.Forget()
 		s.indexed.forget()

@@ -397,6 +397,7 @@ func (s *Store) Restore(r io.ReadCloser) error {
 	}
 	s.head = h
 	s.delivered.Store(h.applied)
+	s.accessChanged.Store(h.applied)
 	s.publish()
 	s.watches.notifyAll()
 	s.waiters.wake(h.applied)

@@ -63,6 +63,8 @@ type Store struct {
 	closed  bool
 
 	applied, appliedTerm, stateClock atomic.Uint64
+	// accessChanged is at least the index of the last write to a Module.AccessTables.
+	accessChanged atomic.Uint64
 	// inForce is the schema that readers see.
 	inForce atomic.Pointer[force]
 	// since maps each change that was not in force when the file was opened to when this controller first knew it.
@@ -141,6 +143,7 @@ func Open(ctx context.Context, opts Options) (*Store, error) {
 		return nil, err
 	}
 	s.current, s.head = g, h
+	s.accessChanged.Store(h.applied)
 	s.publish()
 	s.waiters.wake(h.applied)
 	s.sums.init()

@@ -13,6 +13,9 @@ func (w *World) LoseAnswer(n int) { w.Quorum.untilLoss.Store(int64(n)) }
 
 // Propose applies a command through World.Log.
 func (q *Quorum) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
+	if !state.OnlyTries(ctx) {
+		q.learnMissed()
+	}
 	res, err := q.world.Log.Propose(ctx, p)
 	if q.untilLoss.Add(-1) == 0 {
 		return state.Result{}, fault.New(fault.Unknown, "outcome-unknown", "the leader was lost while it had the write")

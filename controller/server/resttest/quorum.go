@@ -21,6 +21,8 @@ type Quorum struct {
 	world *World
 	// untilLoss counts down to the proposal whose answer is lost.
 	untilLoss atomic.Int64
+	// missed is the change that Lag holds back.
+	missed atomic.Pointer[func()]
 
 	mu     sync.Mutex
 	err    error
@@ -71,6 +73,7 @@ func (q *Quorum) set(f func()) {
 
 // Linearize counts the call, and fails after Lose.
 func (q *Quorum) Linearize(context.Context) error {
+	q.learnMissed()
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.Linearized++

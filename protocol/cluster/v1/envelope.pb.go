@@ -60,7 +60,12 @@ type Envelope struct {
 	// Apply ignores it until schema 9450 is in force.
 	Precondition *Precondition `protobuf:"bytes,122,opt,name=precondition,proto3" json:"precondition,omitempty"`
 	// Level of the caller, if the command places or lifts a restriction. Apply ignores it until schema 9520 is in force.
-	Level         *RestrictionLevel `protobuf:"bytes,152,opt,name=level,proto3" json:"level,omitempty"`
+	Level *RestrictionLevel `protobuf:"bytes,152,opt,name=level,proto3" json:"level,omitempty"`
+	// Index of the state on which the caller was authorised, unless a quorum has confirmed that. The leader refuses the command if
+	// credentials or roles have changed since. Set only since schema 10200.
+	AuthorizedAt uint64 `protobuf:"varint,160,opt,name=authorized_at,json=authorizedAt,proto3" json:"authorized_at,omitempty"`
+	// Term in which the leader checked authorized_at. Apply refuses the command in an entry of another term.
+	CheckedInTerm uint64 `protobuf:"varint,161,opt,name=checked_in_term,json=checkedInTerm,proto3" json:"checked_in_term,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -226,6 +231,20 @@ func (x *Envelope) GetLevel() *RestrictionLevel {
 		return x.Level
 	}
 	return nil
+}
+
+func (x *Envelope) GetAuthorizedAt() uint64 {
+	if x != nil {
+		return x.AuthorizedAt
+	}
+	return 0
+}
+
+func (x *Envelope) GetCheckedInTerm() uint64 {
+	if x != nil {
+		return x.CheckedInTerm
+	}
+	return 0
 }
 
 // RestrictionLevel holds the widest scopes of a caller's rights: 0 none, 1 the cluster, 2 the tenant, 3 the system.
@@ -725,7 +744,7 @@ var File_cluster_v1_envelope_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\n" +
-	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xf1\x05\n" +
+	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xc0\x06\n" +
 	"\bEnvelope\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x02id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x02id\x126\n" +
@@ -746,7 +765,9 @@ const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\x06source\x18x \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06source\x12#\n" +
 	"\bresource\x18y \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\bresource\x12@\n" +
 	"\fprecondition\x18z \x01(\v2\x1c.csm.cluster.v1.PreconditionR\fprecondition\x127\n" +
-	"\x05level\x18\x98\x01 \x01(\v2 .csm.cluster.v1.RestrictionLevelR\x05level\"B\n" +
+	"\x05level\x18\x98\x01 \x01(\v2 .csm.cluster.v1.RestrictionLevelR\x05level\x12$\n" +
+	"\rauthorized_at\x18\xa0\x01 \x01(\x04R\fauthorizedAt\x12'\n" +
+	"\x0fchecked_in_term\x18\xa1\x01 \x01(\x04R\rcheckedInTerm\"B\n" +
 	"\x10RestrictionLevel\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\rR\x05scope\x12\x18\n" +
 	"\aofficer\x18\x02 \x01(\rR\aofficer\"O\n" +

@@ -126,8 +126,8 @@ func (s api) routes() {
 		}) (*rest.One[Migration], error) {
 			return s.one(ctx, in.name())
 		})
-	rest.Handle(s.API, operation("planMigration", http.MethodPost, ":plan",
-		"Show what each pass changes in each cassandra.yaml; nothing is changed or stored"), "migration:plan", s.plan)
+	rest.Handle(s.API, rest.WorksWithoutQuorum(operation("planMigration", http.MethodPost, ":plan",
+		"Show what each pass changes in each cassandra.yaml; nothing is changed or stored")), "migration:plan", s.plan)
 	start := operation("startMigration", http.MethodPost, ":start", "Start a planned migration; refused as stale when the plan is outdated")
 	start.DefaultStatus = http.StatusCreated
 	rest.Handle(s.API, start, "migration:start", s.start)

@@ -29,8 +29,8 @@ type SecureStart struct {
 }
 
 func (s api) secureRoutes() {
-	rest.Handle(s.API, operation("planSecureMigration", http.MethodPost, ":planSecure",
-		"Show the stages and restarts that would secure a ring, and what its clients must do"), "migration:plan", s.planSecure)
+	rest.Handle(s.API, rest.WorksWithoutQuorum(operation("planSecureMigration", http.MethodPost, ":planSecure",
+		"Show the stages and restarts that would secure a ring, and what its clients must do")), "migration:plan", s.planSecure)
 	start := operation("secureMigration", http.MethodPost, ":secure", "Start the migration that secures a ring")
 	start.DefaultStatus = http.StatusCreated
 	rest.Handle(s.API, start, "migration:secure", s.secure)

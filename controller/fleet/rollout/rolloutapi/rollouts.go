@@ -114,8 +114,8 @@ func (s *api) rollouts() {
 			return &rest.Body[Explanation]{Body: Explanation{Name: r.Name, State: r.State, Note: r.Note, Awaits: r.Awaits,
 				Since: r.AwaitsSince, Next: r.Next}}, err
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "planRollout", Method: http.MethodPost, Path: base + ":plan", Tags: tags,
-		Summary: "Show the waves of a rollout, and how long it takes; nothing is changed or stored"}, "rollout:plan",
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "planRollout", Method: http.MethodPost, Path: base + ":plan", Tags: tags,
+		Summary: "Show the waves of a rollout, and how long it takes; nothing is changed or stored"}), "rollout:plan",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			Body RolloutBody

@@ -116,8 +116,8 @@ func (s *api) rotations() {
 			r, err := s.Rotations.Get(ctx, in.name())
 			return oneRotation(r, err)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "planRotation", Method: http.MethodPost, Path: base + ":plan", Tags: tags,
-		Summary: "Show what a rotation would do, and which clients would lose access; nothing is changed or stored"}, "rotation:plan",
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "planRotation", Method: http.MethodPost, Path: base + ":plan", Tags: tags,
+		Summary: "Show what a rotation would do, and which clients would lose access; nothing is changed or stored"}), "rotation:plan",
 		func(ctx context.Context, in *struct {
 			fleetapi.TrustDomainPath
 			Body RotationBody
@@ -240,8 +240,8 @@ func (s *api) operatorRoutes(tags []string, base string) {
 			}
 			return oneRotation(r, err)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "planRetireRotation", Method: http.MethodPost, Path: base + ":planRetire", Tags: tags,
-		Summary: "Show what withdrawing the old CA would do, which clients would lose access, and what blocks it; nothing is changed or stored"},
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "planRetireRotation", Method: http.MethodPost, Path: base + ":planRetire", Tags: tags,
+		Summary: "Show what withdrawing the old CA would do, which clients would lose access, and what blocks it; nothing is changed or stored"}),
 		"rotation:get",
 		func(ctx context.Context, in *struct{ RotationPath }) (*rest.Body[rotation.RetirePlan], error) {
 			p, err := s.Rotations.PlanRetire(ctx, in.name())

@@ -78,17 +78,17 @@ func (s *api) systemRotations() {
 		}) (*rest.One[SystemRotation], error) {
 			return oneSystemRotation(s.SystemCA.Get(ctx, in.name()))
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "planSystemRotation", Method: http.MethodPost,
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "planSystemRotation", Method: http.MethodPost,
 		Path: systemRotations + ":plan", Tags: tags,
-		Summary: "Show what a rotation of the system CA would do; nothing is changed or stored"}, "systemRotation:plan",
+		Summary: "Show what a rotation of the system CA would do; nothing is changed or stored"}), "systemRotation:plan",
 		func(ctx context.Context, _ *struct{}) (*rest.Body[systemca.SystemPlan], error) {
 			p, err := s.plan(ctx, systemca.NewRoot{})
 			return &rest.Body[systemca.SystemPlan]{Body: p}, err
 		})
 	// The SDKs have released :plan without a body.
-	rest.Handle(s.API, huma.Operation{OperationID: "planSystemKeyChange", Method: http.MethodPost,
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "planSystemKeyChange", Method: http.MethodPost,
 		Path: systemRotations + ":planKeyChange", Tags: tags,
-		Summary: "Like :plan, for a rotation that moves the key to another place or replaces a lost key"}, "systemRotation:plan",
+		Summary: "Like :plan, for a rotation that moves the key to another place or replaces a lost key"}), "systemRotation:plan",
 		func(ctx context.Context, in *struct{ Body systemca.NewRoot }) (*rest.Body[systemca.SystemPlan], error) {
 			p, err := s.plan(ctx, in.Body)
 			return &rest.Body[systemca.SystemPlan]{Body: p}, err
@@ -126,9 +126,9 @@ func (s *api) systemRotationVerb(verb, summary string) {
 }
 
 func (s *api) systemRotationRetire(tags []string, base string) {
-	rest.Handle(s.API, huma.Operation{OperationID: "planRetireSystemRotation", Method: http.MethodPost,
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "planRetireSystemRotation", Method: http.MethodPost,
 		Path: base + ":planRetire", Tags: tags,
-		Summary: "Show what withdrawing the old root would do, and what blocks it; nothing is changed or stored"}, "systemRotation:get",
+		Summary: "Show what withdrawing the old root would do, and what blocks it; nothing is changed or stored"}), "systemRotation:get",
 		func(ctx context.Context, in *struct{ SystemRotationPath }) (*rest.Body[systemca.SystemRetirePlan], error) {
 			p, err := s.SystemCA.PlanRetire(ctx, in.name())
 			return &rest.Body[systemca.SystemRetirePlan]{Body: p}, err

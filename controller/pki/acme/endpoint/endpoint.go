@@ -29,11 +29,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const (
-	// maxValidations is how many challenges one controller validates at a time.
-	maxValidations = 512
-	catchUpWithin  = 5 * time.Second
-)
+// maxValidations is how many challenges one controller validates at a time.
+const maxValidations = 512
 
 // Deps are the packages behind the endpoint.
 type Deps struct {
@@ -182,17 +179,11 @@ func (e *Endpoint) unsigned(handle handler) handler {
 			return response{}, err
 		}
 		answer, err := local(ctx, q)
-		if fault.Is(err, fault.NotFound) && e.catchUp(ctx) == nil {
+		if fault.Is(err, fault.NotFound) && e.Env.Quorum.Linearize(ctx) == nil {
 			return local(ctx, q)
 		}
 		return answer, err
 	}
-}
-
-func (e *Endpoint) catchUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, catchUpWithin)
-	defer cancel()
-	return e.Env.Quorum.Linearize(ctx)
 }
 
 func (e *Endpoint) loadDirectory(ctx context.Context, q *request) (err error) {

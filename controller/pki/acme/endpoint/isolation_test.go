@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
+	"path"
 	"testing"
 
 	"golang.org/x/crypto/acme"
@@ -44,4 +45,12 @@ func TestOnlyItsHolderBlocksAKeyInOtherTenants(t *testing.T) {
 	if _, answer := w.call(&w.Ada, "POST", issue, body); answer["reason"] != "key-compromised" {
 		t.Errorf("after a revocation with the key itself: %v", answer)
 	}
+}
+
+func TestAnAccountThatWasDeletedOnTheLeaderOrdersNothingHere(t *testing.T) {
+	w := newWorld(t)
+	c := w.registered()
+
+	w.Quorum.Lag(func() { w.admin("DELETE", directory+"/acmeAccounts/"+path.Base(string(c.KID)), nil) })
+	w.refused(errorOf(c.order("a.apps.test")), "accountDoesNotExist", "register again")
 }

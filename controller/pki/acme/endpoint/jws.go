@@ -101,7 +101,7 @@ func (e *Endpoint) signed(by signer, handle handler) handler {
 		if !e.Nonces.Redeem(ctx, m.Nonce) {
 			return response{}, badRequest("badNonce", "the nonce is unknown, too old or already used; retry with the nonce of this response")
 		}
-		if err := e.catchUp(ctx); err != nil {
+		if err := e.Env.Quorum.Linearize(ctx); err != nil {
 			return response{}, err
 		}
 		if err := e.loadDirectory(ctx, q); err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -66,11 +65,11 @@ func ExportAnswer() map[string]*huma.Response {
 }
 
 func (s *api) exporting() {
-	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "exportCertificate", Method: http.MethodPost,
+	rest.Handle(s.API, rest.WorksWithoutQuorum(rest.Filtered(huma.Operation{OperationID: "exportCertificate", Method: http.MethodPost,
 		Path: "/v1/tenants/{tenant}/certificates/{certificate}:export", Tags: []string{"certificates"},
 		Summary:     "Get a certificate with its chain, or a truststore with its anchors, as a file",
 		Description: "A truststore holds what a program must trust to accept the certificate. `csm certificate export` also makes keystores, from a private key on the user's machine.",
-		Responses:   ExportAnswer()}),
+		Responses:   ExportAnswer()})),
 		"certificate:get",
 		func(ctx context.Context, in *struct {
 			CertificatePath
@@ -95,16 +94,11 @@ func (s *api) issued(ctx context.Context, name string) (*ledger.Certificate, err
 		return c, err
 	}
 	rest.RequestOf(ctx).Leave()
-	within, cancel := context.WithTimeout(ctx, catchUpWithin)
-	defer cancel()
-	if late := s.Quorum.Linearize(within); late != nil {
+	if late := s.Quorum.Linearize(ctx); late != nil {
 		return nil, late
 	}
 	return s.Ledger.Get(ctx, name)
 }
-
-// catchUpWithin is longer than the election of a leader takes.
-const catchUpWithin = 5 * time.Second
 
 // exported are the certificates of an export: a chain, or anchors.
 func (s *api) exported(ctx context.Context, name string, b ExportBody) ([]*x509.Certificate, error) {

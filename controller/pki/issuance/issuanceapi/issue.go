@@ -56,10 +56,10 @@ type IssuedCertificate struct {
 
 func (s *api) issuing() {
 	tags := []string{"certificates"}
-	rest.Handle(s.API, rest.AnswersWhole(rest.Filtered(huma.Operation{OperationID: "issueCertificate",
+	rest.Handle(s.API, rest.ConfirmedByCommand(rest.AnswersWhole(rest.Filtered(huma.Operation{OperationID: "issueCertificate",
 		Method: http.MethodPost, Path: "/v1/tenants/{tenant}/certificates:issue", Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary:     "Issue a certificate for an application from a CSR",
-		Description: "Agents request the certificates of nodes themselves."})), "certificate:issue",
+		Description: "Agents request the certificates of nodes themselves."}))), "certificate:issue",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.Created

@@ -55,9 +55,9 @@ func (s *api) registerTests(k rules.Kind, title, noun string) {
 	}
 	base, description := "/v1/tenants/{tenant}/"+k.Collection()+
 		"/{rule}", "Each certificate in the ledger stands for the request that it was issued for. Nothing is changed."
-	rest.Handle(s.API, huma.Operation{OperationID: "test" + title, Method: http.MethodPost, Path: base + ":test",
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "test" + title, Method: http.MethodPost, Path: base + ":test",
 		Tags: []string{"rules"}, Description: description,
-		Summary: "Test the text of a " + noun + " on recorded certificates, without setting it"}, string(k)+":test",
+		Summary: "Test the text of a " + noun + " on recorded certificates, without setting it"}), string(k)+":test",
 		func(ctx context.Context, in *struct {
 			RulePath
 			Body TestBody
@@ -68,9 +68,9 @@ func (s *api) registerTests(k rules.Kind, title, noun string) {
 			}
 			return test(ctx, b, in.Body.Limit)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "test" + title + "Version", Method: http.MethodPost,
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "test" + title + "Version", Method: http.MethodPost,
 		Path: base + "/versions/{version}:test", Tags: []string{"rules"}, Description: description,
-		Summary: "Test one version of a " + noun + " on recorded certificates"}, string(k)+":test",
+		Summary: "Test one version of a " + noun + " on recorded certificates"}), string(k)+":test",
 		func(ctx context.Context, in *struct {
 			VersionPath
 			Body struct {

@@ -214,6 +214,9 @@ func (l *Log) Propose(ctx context.Context, p state.Proposal) (state.Result, erro
 	if err := l.Store.Check(e); err != nil {
 		return state.Result{}, err
 	}
+	if err := l.Store.CheckAuthorized(e.AuthorizedAt); err != nil {
+		return state.Result{}, err
+	}
 	e.Stamp = timestamppb.New(l.Clock.Now())
 	data, err := proto.Marshal(e)
 	if err != nil {
