@@ -56,6 +56,9 @@ func (e *deployment) check(ctx context.Context, l *load) error {
 			return fmt.Errorf("issuing CAs of %s: %w", l.names[host], err)
 		}
 	}
+	if err := controllers.Eventually(ctx, settle, func() error { return l.findSilentUses(ctx) }); err != nil {
+		return err
+	}
 	if err := l.history.Check(); err != nil {
 		return err
 	}

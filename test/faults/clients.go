@@ -33,6 +33,9 @@ type load struct {
 	// clocks jump in this run.
 	clocks bool
 
+	guests   guests
+	observed observations
+
 	mu sync.Mutex
 	// issued are the certificates of which clients know, revoked those of which a revocation was acknowledged.
 	issued     []string

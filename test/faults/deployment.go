@@ -68,6 +68,9 @@ func newEstate(ctx context.Context, dir, bin string, n int) (e *deployment, err 
 	if err := e.plane.Complete(ctx); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, e.plane.Tails(5))
 	}
+	if err := firstLogin(ctx, e.plane.API); err != nil {
+		return nil, err
+	}
 	for _, k := range e.keepers {
 		if err := k.Stop(ctx); err != nil {
 			return nil, err

@@ -17,21 +17,28 @@ import (
 type Action string
 
 // A policy is a register: its text is set after the version that the client knows, and read. A certificate is issued once, and revoked.
+// An access is granted once, and ended. A use of it is in the history only if it changed something.
 const (
 	Set    Action = "set"
 	Get    Action = "get"
 	Issue  Action = "issue"
 	Revoke Action = "revoke"
+	Grant  Action = "grant"
+	End    Action = "end"
+	Use    Action = "use"
 )
 
 // Input of an operation.
 type Input struct {
 	Do  Action
 	Key string
-	// Value and After are those of Set.
+	// Value and After are those of Set. For End and Use, Value says how.
 	Value string
 	After int
 }
+
+// onlyObserves reports whether the operation leaves its resource as it is.
+func (in Input) onlyObserves() bool { return in.Do == Get || in.Do == Use }
 
 // State of a resource, and the answer to Get: the version and text of a policy, or what a certificate is.
 type State struct {
@@ -58,9 +65,11 @@ func step(s State, in Input, out Output) (bool, State) {
 	switch in.Do {
 	case Get:
 		return out.State == s, s
-	case Issue:
+	case Use:
+		return s.Value == active, s
+	case Issue, Grant:
 		return s == State{}, State{Value: active}
-	case Revoke:
+	case Revoke, End:
 		return s.Value != "", State{Value: revoked}
 	}
 	found := in.After == s.Version
@@ -120,14 +129,31 @@ func (h *History) Check() error {
 		byKey[key] = append(byKey[key], op)
 	}
 	for key, ops := range byKey {
-		switch porcupine.CheckOperationsTimeout(model, ops, checkFor) {
-		case porcupine.Illegal:
-			return fmt.Errorf("the answers about %s contradict each other; the smallest part that shows it:\n%s", key, show(smallest(ops)))
-		case porcupine.Unknown:
-			return fmt.Errorf("the history of %s is too long to be checked: %d operations", key, len(ops))
+		for _, part := range splitUses(ops) {
+			switch porcupine.CheckOperationsTimeout(model, part, checkFor) {
+			case porcupine.Illegal:
+				return fmt.Errorf("the answers about %s contradict each other; the smallest part that shows it:\n%s", key, show(smallest(part)))
+			case porcupine.Unknown:
+				return fmt.Errorf("the history of %s is too long to be checked: %d operations", key, len(part))
+			}
 		}
 	}
 	return checkStale(h.stale, byKey)
+}
+
+// splitUses returns a history without its uses, and once more with each of them. Uses do not depend on each other, and the search
+// would try every order of the dozens that wait at one controller.
+func splitUses(ops []porcupine.Operation) [][]porcupine.Operation {
+	isUse := func(op porcupine.Operation) bool { return op.Input.(Input).Do == Use }
+	others := slices.DeleteFunc(slices.Clone(ops), isUse)
+
+	parts := [][]porcupine.Operation{others}
+	for _, op := range ops {
+		if isUse(op) {
+			parts = append(parts, append(slices.Clone(others), op))
+		}
+	}
+	return parts
 }
 
 // checkStale: what a stale read says had been asked for before the read ended.
@@ -171,7 +197,7 @@ func smallest(ops []porcupine.Operation) []porcupine.Operation {
 		}
 	}
 	for i := len(ops) - 1; i >= 0; i-- {
-		if without := slices.Delete(slices.Clone(ops), i, i+1); ops[i].Input.(Input).Do == Get && bad(without) {
+		if without := slices.Delete(slices.Clone(ops), i, i+1); ops[i].Input.(Input).onlyObserves() && bad(without) {
 			ops = without
 		}
 	}
@@ -183,7 +209,7 @@ func smallest(ops []porcupine.Operation) []porcupine.Operation {
 func before(ops []porcupine.Operation, moment int64) (out []porcupine.Operation) {
 	for _, op := range ops {
 		switch {
-		case op.Call > moment || op.Return > moment && op.Input.(Input).Do == Get:
+		case op.Call > moment || op.Return > moment && op.Input.(Input).onlyObserves():
 			continue
 		case op.Return > moment:
 			op.Output, op.Return = Output{Unknown: true}, math.MaxInt64
@@ -204,6 +230,8 @@ func show(ops []porcupine.Operation) string {
 		fmt.Fprintf(&b, "%7.3fs to %s  client %d: %s %s", time.Duration(op.Call).Seconds(), end, op.ClientId, in.Do, in.Key)
 		if in.Do == Set {
 			fmt.Fprintf(&b, " to %q after version %d", in.Value, in.After)
+		} else if in.Value != "" {
+			fmt.Fprintf(&b, " (%s)", in.Value)
 		}
 		switch {
 		case out.Unknown:

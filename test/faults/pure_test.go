@@ -85,6 +85,7 @@ func TestContradictionsAreFoundAndCutToTheirSmallestPart(t *testing.T) {
 	}
 	set := func(v string, after int) Input { return Input{Do: Set, Key: "p", Value: v, After: after} }
 	get := Input{Do: Get, Key: "p"}
+	grant, end, use := Input{Do: Grant, Key: "u"}, Input{Do: End, Key: "u"}, Input{Do: Use, Key: "u"}
 	is := func(version int, v string) Output { return Output{State: State{version, v}} }
 	for _, c := range []struct {
 		name string
@@ -103,6 +104,11 @@ func TestContradictionsAreFoundAndCutToTheirSmallestPart(t *testing.T) {
 		{"two set after the same version", []op{{set("a", 0), is(1, "a"), 1, 4}, {set("b", 0), is(1, "b"), 1, 4}}, 2},
 		{"one of two is refused", []op{{set("a", 0), is(1, "a"), 1, 4}, {set("b", 0), Output{Refused: true}, 1, 4}}, 0},
 		{"one alone is refused", []op{{set("b", 0), Output{Refused: true}, 1, 4}}, 1},
+		{"an access is used while it ends", []op{{grant, Output{}, 1, 2}, {end, Output{}, 3, 5}, {use, Output{}, 4, 6}}, 0},
+		{"an access is used after its end",
+			[]op{{grant, Output{}, 1, 2}, {use, Output{}, 3, 4}, {end, Output{}, 5, 6}, {use, Output{}, 7, 8}}, 3},
+		{"an access is used after an end without an answer",
+			[]op{{grant, Output{}, 1, 2}, {end, Output{Unknown: true}, 3, 0}, {use, Output{}, 7, 8}}, 0},
 		{"a revocation is forgotten",
 			[]op{{Input{Do: Issue, Key: "c"}, Output{}, 1, 2}, {Input{Do: Revoke, Key: "c"}, Output{}, 3, 4},
 				{Input{Do: Get, Key: "c"}, is(0, active), 5, 6}}, 3},

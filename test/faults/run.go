@@ -21,7 +21,9 @@ const clients = 6
 // Result of a run in which everything held.
 type Result struct {
 	// Certificates were issued, Revocations and Rotations acknowledged.
-	Requests, Certificates, Revocations, Rotations int
+	Requests, Certificates, Revocations, Rotations, Statuses int
+	// Ended accesses were acknowledged. Their uses, before and after, were Accepted or Unaccepted.
+	Ended, Accepted, Unaccepted int
 	// Due are the requests that a healthy quorum could serve, Missed those of them that had no answer in time.
 	Due, Missed int
 	// Took is the wall time.
@@ -51,6 +53,11 @@ func (e *deployment) run(ctx context.Context, s Schedule, bin string) (r Result,
 		busy.Go(func() { l.client(working, n+1, rand.New(rand.NewPCG(s.Seed, uint64(n)))) })
 	}
 	busy.Go(func() { l.operator(working, rand.New(rand.NewPCG(s.Seed, clients))) })
+	busy.Go(func() { l.keepGate(working, rand.New(rand.NewPCG(s.Seed, gatekeeper))) })
+	busy.Go(func() { l.visit(working, rand.New(rand.NewPCG(s.Seed, guest))) })
+	for _, host := range l.hosts {
+		busy.Go(func() { l.observe(working, host) })
+	}
 	err = e.strike(ctx, s)
 	sleep(ctx, time.Second)
 	stop()
@@ -58,10 +65,11 @@ func (e *deployment) run(ctx context.Context, s Schedule, bin string) (r Result,
 	if err != nil {
 		return r, err
 	}
-	if err := errors.Join(e.check(ctx, l), e.checkSurvivors(s)); err != nil {
+	if err := errors.Join(e.check(ctx, l), e.checkSurvivors(s), judgeClaims(l.observed.claims, l.observed.writes)); err != nil {
 		return r, err
 	}
 	r = Result{Requests: len(l.asked), Certificates: len(l.issued), Revocations: len(l.revoked), Rotations: len(l.rotations),
+		Ended: l.guests.ended, Accepted: l.guests.accepted, Unaccepted: len(l.guests.unaccepted), Statuses: len(l.observed.claims),
 		Took: time.Since(began)}
 	for _, q := range l.asked {
 		if s.Served(q.at) {

@@ -63,8 +63,11 @@ func (r *runner) run(ctx context.Context, seed uint64) (Result, error) {
 	}
 	res, err := r.try(ctx, e, s)
 	if err == nil {
-		fmt.Printf("seed %d held: %d requests, %d certificates, %d revocations, %d rotations; %d of %d requests that a healthy quorum could serve had no answer; %.0f s\n",
-			seed, res.Requests, res.Certificates, res.Revocations, res.Rotations, res.Missed, res.Due, res.Took.Seconds())
+		fmt.Printf("seed %d held: %d requests, %d certificates, %d revocations, %d rotations, %d statuses, "+
+			"%d ended accesses with %d accepted and %d other uses; "+
+			"%d of %d requests that a healthy quorum could serve had no answer; %.0f s\n",
+			seed, res.Requests, res.Certificates, res.Revocations, res.Rotations, res.Statuses,
+			res.Ended, res.Accepted, res.Unaccepted, res.Missed, res.Due, res.Took.Seconds())
 		r.mu.Lock()
 		r.free[s.Controllers] = append(r.free[s.Controllers], e)
 		r.mu.Unlock()

@@ -25,6 +25,14 @@ type API struct {
 	// Pin of the system CA, for agents that join.
 	Pin   string
 	hosts []string
+	token string
+}
+
+// WithToken returns a client that sends an API key or an access token. Controllers then ignore its certificate.
+func (a *API) WithToken(token string) *API {
+	other := *a
+	other.token = token
+	return &other
 }
 
 // Problem is an answer other than 2xx (RFC 9457).
@@ -142,6 +150,9 @@ func (a *API) send(ctx context.Context, host, method, path, key string, in, out 
 		return err
 	}
 	req.Header.Set("Content-Type", "application/json")
+	if a.token != "" {
+		req.Header.Set("Authorization", "Bearer "+a.token)
+	}
 	if key != "" {
 		req.Header.Set("Idempotency-Key", key)
 	}
