@@ -31,7 +31,9 @@ func TestOnlyTheAnswerToALaterRequestProvesLeadership(t *testing.T) {
 	acks, send, inbox := leaderAndFollower(t)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	follows := func(term uint64, since time.Time) bool { return acks.Await(ended, []raft.ServerID{"b"}, 1, term, since) }
+	follows := func(term uint64, since time.Time) bool {
+		return acks.Await(ended, []raft.ServerID{"b"}, 1, term, since)
+	}
 
 	done := send(&raft.AppendEntriesRequest{Term: 4})
 	early := <-inbox
