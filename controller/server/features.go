@@ -157,7 +157,7 @@ var features = []struct {
 		return residencyapi.Feature(s.Env, s.Keyring, s.Router)
 	}},
 	{sealing.Module(), nil},
-	{scan.Module(), func(s Services) feature.Feature { return scanapi.Feature(s.Env) }},
+	{scan.Module(), func(s Services) feature.Feature { return scanapi.Feature(s.Env, scan.SystemNetwork(s.DialControl)) }},
 	{state.Module{Name: "inventory"}, func(s Services) feature.Feature { return inventoryapi.Feature(s.Env, s.Ledger) }},
 	{approval.Module(), Services.approvals},
 	{database.Module(), func(s Services) feature.Feature { return databaseapi.Feature(s.Database) }},

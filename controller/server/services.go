@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"log/slog"
+	"syscall"
 
 	"github.com/jonboulle/clockwork"
 
@@ -61,8 +62,10 @@ type Base struct {
 	Simulator *simulate.Simulator
 	// LoginCosts is zero except in tests.
 	LoginCosts login.Costs
-	Clock      clockwork.Clock
-	Logger     *slog.Logger
+	// DialControl is net.Dialer.Control for logins to rings and for scans. It is nil except in tests.
+	DialControl func(network, address string, c syscall.RawConn) error
+	Clock       clockwork.Clock
+	Logger      *slog.Logger
 }
 
 // Quorum is all that services and features need of the controllers. *consensus.Node implements it.
@@ -138,7 +141,7 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 	s.Env.Rehearsal = b.Installation.Rehearsal
 	s.Logins = login.New(s.Env, b.Config.Login, s.Keyring, b.LoginCosts)
 	s.Database = database.New(s.Env, database.Deps{Keyring: s.Keyring, Issuance: s.Issuance, TrustDomain: s.Authorities.TrustDomain,
-		Directories: s.ldapDirectories()})
+		Directories: s.ldapDirectories(), DialControl: b.DialControl})
 	s.apiPort = s.newAPIPort()
 	s.CAUsage = &causage.Finder{Env: s.Env, Config: b.Config}
 	s.recentUses = uses.Finder(s.CAUsage.Find).Recent(s.Env.Clock)

@@ -72,7 +72,7 @@ func (s *Service) open(ctx context.Context, cluster string) (*ring, error) {
 			l.Close()
 		}
 		l = &link{revision: c.loginRevision, clusterAuthority: t.Authority}
-		l.Pool = ringdb.NewPool(ringdb.Login{Role: c.Role, Password: string(password.Reveal()),
+		l.Pool = ringdb.NewPool(ringdb.Login{Role: c.Role, Password: string(password.Reveal()), Control: s.deps.DialControl,
 			TLS: func(host string) *tls.Config { return s.tlsConfig(l, c, host) }})
 		s.links[cluster] = l
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -35,6 +36,8 @@ type Deps struct {
 	TrustDomain func(context.Context) (string, error)
 	// Directories are by their names in controller.yaml.
 	Directories map[string]Directory
+	// DialControl is net.Dialer.Control for the connections to nodes. Optional.
+	DialControl func(network, address string, c syscall.RawConn) error
 }
 
 // Service reads rings, and changes which roles they should have.

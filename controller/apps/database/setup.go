@@ -180,7 +180,7 @@ func (s *Service) reconnect(ctx context.Context, c Connection, newPassword bool,
 func (s *Service) logInAsSuperuser(ctx context.Context, c Connection, instances []*agentv1.InstanceFacts,
 	request Setup) (*ringdb.Conn, *roles.Ring, error) {
 	own := s.personLink(c.Cluster)
-	login := ringdb.Login{Role: request.Superuser, Password: request.Password,
+	login := ringdb.Login{Role: request.Superuser, Password: request.Password, Control: s.deps.DialControl,
 		TLS: func(host string) *tls.Config { return s.tlsConfig(own, c, host) }}
 	failure := fault.New(fault.Refused, "no-password-login", "no node takes a password over TLS; the cluster runs with %.100s",
 		instances[0].Authenticator).Do("run `csm db connect > setup.cql`, and let a superuser run that file")

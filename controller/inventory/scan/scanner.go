@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -36,9 +37,9 @@ type Network struct {
 	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// SystemNetwork returns the network of this machine.
-func SystemNetwork() Network {
-	return Network{Lookup: net.DefaultResolver.LookupNetIP, Dial: (&net.Dialer{KeepAlive: -1}).DialContext}
+// SystemNetwork returns the network of this machine. control is that of net.Dialer, and may be nil.
+func SystemNetwork(control func(network, address string, c syscall.RawConn) error) Network {
+	return Network{Lookup: net.DefaultResolver.LookupNetIP, Dial: (&net.Dialer{KeepAlive: -1, Control: control}).DialContext}
 }
 
 func (n Network) addressesOf(ctx context.Context, host target.Target) ([]netip.Addr, error) {

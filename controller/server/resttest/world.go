@@ -1,6 +1,6 @@
 // Package resttest serves the REST API of a controller over TLS, with the wiring of a real one. Tests of the handler and
 // of its clients share it. It replaces only the folders, the clock and the quorum, which tests can make fail.
-// Its password hashes and token keys are cheap.
+// Its password hashes and token keys are cheap. A login to a ring or a scan that would leave loopback fails the test.
 package resttest
 
 import (
@@ -38,6 +38,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/test/harness/loopback"
 )
 
 // systemID is the ID that statetest gives its state. A controller reads only the backups that carry its own.
@@ -151,7 +152,7 @@ func (w *World) newBase() server.Base {
 	w.must(err)
 	return server.Base{Config: cfg, Installation: datadir.Installation{SystemID: systemID, Name: cfg.Name},
 		Identity: &datadir.Identity{Dir: dir, Key: key}, KEK: kek, Simulator: &simulate.Simulator{},
-		LoginCosts: logintest.Cheap, Clock: w.Log.Clock, Logger: slog.New(slog.DiscardHandler)}
+		LoginCosts: logintest.Cheap, DialControl: loopback.Only(w.t), Clock: w.Log.Clock, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // initialise creates what `csm-controller init` creates: the keyring, the system CA, an authority and the identities.

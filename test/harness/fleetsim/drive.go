@@ -41,7 +41,7 @@ func TokensOf(p *controllers.Plane) Tokens {
 		var made struct{ Token string }
 		for {
 			err := p.API.Do(ctx, http.MethodPost, "/v1/tenants/default/clusters/"+cluster+"/joinTokens",
-				map[string]any{"node": node, "ips": []string{ip.String()}}, &made)
+				map[string]any{"node": node, "ips": []string{ip.String(), ClientAddress(ip).String()}}, &made)
 			var refused *controllers.Problem
 			if !errors.As(err, &refused) || !again(refused) {
 				return made.Token, err

@@ -84,8 +84,15 @@ func (s Spec) runsPlaintext() bool { return s.Lifelike && s.Mode == "observe" }
 // Name of a node.
 func Name(number int) string { return fmt.Sprintf("n%05d", number) }
 
-// Address returns a node's Cassandra address. Nothing listens there.
+// Address returns a node's Cassandra address. It is only a name: the simulated agents open no connection to it.
 func Address(number int) netip.Addr { return address(10, 0, number) }
+
+// ClientAddress returns the broadcast_rpc_address of the node at an Address. It is on loopback, because a real controller dials it
+// when it logs in to the ring. Nothing listens there.
+func ClientAddress(node netip.Addr) netip.Addr {
+	b := node.As4()
+	return netip.AddrFrom4([4]byte{127, 64 + b[1], b[2], b[3]})
+}
 
 // source is where the connections of a node's agent come from: controllers limit joins by address.
 func (s Spec) source(number int) netip.Addr {
@@ -164,8 +171,9 @@ func (s Spec) lay(ctx context.Context, r Ring, number int, tokens Tokens) error 
 	section := fmt.Sprintf("optional: false, require_client_auth: true, ssl_context_factory: {class_name: org.apache.cassandra.security.PEMBasedSslContextFactory}, "+
 		"keystore: %[1]s/tls/node.pem, truststore: %[1]s/tls/trust.pem", dir)
 	yaml := fmt.Sprintf("cluster_name: %s\nendpoint_snitch: GossipingPropertyFileSnitch\nlisten_address: %s\nrpc_address: %[2]s\n"+
+		"broadcast_rpc_address: %[4]s\n"+
 		"server_encryption_options: {internode_encryption: all, require_endpoint_verification: true, %[3]s}\nclient_encryption_options: {enabled: true, %[3]s}\n",
-		r.Cluster, Address(number), section)
+		r.Cluster, Address(number), section, ClientAddress(Address(number)))
 	switch {
 	case s.runsPlaintext():
 		yaml, _, _ = strings.Cut(yaml, "server_encryption_options")

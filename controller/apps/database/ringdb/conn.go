@@ -38,6 +38,8 @@ type Login struct {
 	Role, Password string
 	// TLS returns the configuration for one host.
 	TLS func(host string) *tls.Config
+	// Control is that of net.Dialer, and may refuse an address. Optional.
+	Control func(network, address string, c syscall.RawConn) error
 }
 
 // Conn is a session on one node. It is safe for concurrent use.
@@ -53,13 +55,14 @@ type Conn struct {
 type nodeDialer struct {
 	address string
 	tls     *tls.Config
+	tcp     net.Dialer
 	// unreachable holds the failure to open a TCP connection, of which the driver keeps only the text.
 	unreachable atomic.Pointer[net.OpError]
 	own         *driverReads
 }
 
 func (d *nodeDialer) DialHost(ctx context.Context, _ *gocql.HostInfo) (*gocql.DialedHost, error) {
-	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTimeout}, Config: d.tls}
+	dialer := tls.Dialer{NetDialer: &d.tcp, Config: d.tls}
 	conn, err := dialer.DialContext(ctx, "tcp", d.address)
 	if failure, ok := errors.AsType[*net.OpError](err); ok && failure.Op == "dial" {
 		d.unreachable.Store(failure)
@@ -91,7 +94,8 @@ func dial(node Node, login Login, own *driverReads) (*Conn, error) {
 		return nil, err
 	}
 	c := gocql.NewCluster(node.Address)
-	dialer := &nodeDialer{address: node.Address, tls: login.TLS(host), own: own}
+	dialer := &nodeDialer{address: node.Address, tls: login.TLS(host), own: own,
+		tcp: net.Dialer{Timeout: connectTimeout, Control: login.Control}}
 	c.HostDialer = dialer
 	// Cassandra 5.0 starts a password exchange even when the certificate decides.
 	c.Authenticator = gocql.PasswordAuthenticator{Username: login.Role, Password: login.Password}

@@ -35,7 +35,8 @@ func startSimulatedRing(t *testing.T) simulatedRing {
 	tokens := map[string]string{}
 	for n := 1; n <= ringSize; n++ {
 		tokens[fleetsim.Name(n)] = r.find(`"token": *"([^"]+)`,
-			r.prints(0, "cluster join-command -o json prod/"+fleetsim.Name(n)+" --ip "+fleetsim.Address(n).String()))
+			r.prints(0, "cluster join-command -o json prod/"+fleetsim.Name(n)+" --ip "+fleetsim.Address(n).String()+
+				","+fleetsim.ClientAddress(fleetsim.Address(n)).String()))
 	}
 	r.must(fleetsim.Lay(t.Context(), spec, func(_ context.Context, _, node string, _ netip.Addr) (string, error) {
 		return tokens[node], nil

@@ -25,8 +25,8 @@ type api struct {
 }
 
 // Feature returns the routes, the job, the loop and the metrics of scans.
-func Feature(env feature.Env) feature.Feature {
-	scanner := &scan.Scanner{Store: env.Store, Log: env.Log, Jobs: env.Jobs, Clock: env.Clock, Network: scan.SystemNetwork()}
+func Feature(env feature.Env, network scan.Network) feature.Feature {
+	scanner := &scan.Scanner{Store: env.Store, Log: env.Log, Jobs: env.Jobs, Clock: env.Clock, Network: network}
 	return feature.Feature{
 		Permissions: permissions,
 		Events:      scan.Events(),

@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
+	"github.com/cassandra-security-manager/csm/test/harness/loopback"
 )
 
 func main() {
@@ -37,6 +38,8 @@ func run(ctx context.Context) error {
 	if err := json.Unmarshal(data, &s); err != nil {
 		return err
 	}
+
+	loopback.RefuseDNS() // each agent looks up the name of its made-up address
 	sim := fleetsim.New(s)
 	sim.Log = slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})
 	return sim.Run(ctx)
