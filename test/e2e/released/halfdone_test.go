@@ -50,7 +50,7 @@ func (e *deployment) keepsHalfDoneRun(state string) {
 	e.prints("ca orders corp -o json", "nodes/n1", "nodes/n2")
 }
 
-// beforeAndAfterFinalizing runs a test on the half-done run. While today adds no schema number, both cases are the same.
+// beforeAndAfterFinalizing runs a test on the half-done run.
 func beforeAndAfterFinalizing(t *testing.T, test func(*testing.T, *storedRing)) {
 	t.Parallel()
 

@@ -20,17 +20,18 @@ import (
 type Release string
 
 const (
-	First  Release = "92579f9a68a0f3275188752342f3aef2f3e1ab10"
-	Second Release = "0e8e2e3043163fb191a2e62b586cdf70f14133b8"
-	Third  Release = "18a3b2831fa4f9a0f3f9290b44d3a5e134c2d9fe"
-	Fourth Release = "4038dbab054626ee09be9b105fdb7f2f98615279"
-	Fifth  Release = "0548a253ab9459103ccf44b6a30b4f3258fa3075"
-	Sixth  Release = "4859acb8e8a6e93da28e6129aed996495f3dd111" // 1.0.0
-	Latest         = Sixth
+	First   Release = "92579f9a68a0f3275188752342f3aef2f3e1ab10"
+	Second  Release = "0e8e2e3043163fb191a2e62b586cdf70f14133b8"
+	Third   Release = "18a3b2831fa4f9a0f3f9290b44d3a5e134c2d9fe"
+	Fourth  Release = "4038dbab054626ee09be9b105fdb7f2f98615279"
+	Fifth   Release = "0548a253ab9459103ccf44b6a30b4f3258fa3075"
+	Sixth   Release = "4859acb8e8a6e93da28e6129aed996495f3dd111" // 1.0.0
+	Seventh Release = "9231b420525471de73ecd6c286b7cde4f8e663dc" // 1.1.0
+	Latest          = Seventh
 )
 
 // All lists the releases, oldest first.
-var All = []Release{First, Second, Third, Fourth, Fifth, Sixth}
+var All = []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh}
 
 // Whole returns the newest release up to r whose fixture is a whole system. Later fixtures hold only what their release added.
 func (r Release) Whole() Release {

@@ -46,7 +46,9 @@ type storedRing struct {
 	nodes      []*storedNode
 
 	restarts int
-	retired  bool
+	// widest is the most restarts that began in one turn.
+	widest  int
+	retired bool
 }
 
 // storedNode starts from the last report of the release's real agent.
@@ -73,7 +75,9 @@ func openStoredRing(t *testing.T, release released.Release) *storedRing {
 	data := filepath.Join(dir, "csm1", "data")
 	var in datadir.Installation
 	r.readJSON(filepath.Join(data, "node.json"), &in)
-	r.readJSON(filepath.Join(dir, "shop-passwords.json"), &r.logins)
+	if release == released.Sixth { // only its run needs passwords
+		r.readJSON(filepath.Join(dir, "shop-passwords.json"), &r.logins)
+	}
 
 	stored := statetest.Folder{Dir: filepath.Join(data, "state"), ClusterID: in.SystemID, NodeID: in.NodeID}
 	r.log = stored.Open(t, made.ModTime(), server.Modules()...)
@@ -170,9 +174,12 @@ func (r *storedRing) runUntil(want string) {
 
 	for range 300 {
 		r.log.Clock.Advance(5 * time.Second)
+		before := r.restarts
 		for _, n := range r.nodes {
 			r.takeTurn(n)
 		}
+		r.widest = max(r.widest, r.restarts-before)
+
 		r.wantLinks()
 		r.must("advance the run", r.migrations.Watch(r.t.Context()))
 

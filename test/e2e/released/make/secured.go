@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
+	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
 )
 
@@ -23,6 +24,9 @@ var protectedScript string
 //go:embed halfdone.sh
 var halfDoneScript string
 
+//go:embed racks.sh
+var racksScript string
+
 // An addition is the fixture of a release that holds only the kinds of data that are new in it.
 type addition struct {
 	script string
@@ -32,6 +36,8 @@ type addition struct {
 	env bool
 	// nodes is the size of the ring.
 	nodes int
+	// racks, if set, replaces Cassandra by a simulated ring with so many racks.
+	racks int
 }
 
 var additions = map[released.Release]addition{
@@ -54,6 +60,10 @@ var additions = map[released.Release]addition{
 		"/v1/tenants/default/authorities/corp/orders",
 		"/v1/tenants/default/authorities/corp/signer",
 		"/v1/tenants/default/certificates?pageSize=500",
+	}},
+	released.Seventh: {script: racksScript, nodes: 6, racks: 3, history: []string{
+		"/v1/system/users",
+		"/v1/tenants/default/authorities/corp/signer",
 	}},
 }
 
@@ -87,7 +97,8 @@ func makeSecured(ctx context.Context, release released.Release, dir string) erro
 	}
 
 	// Of Cassandra's files, the configuration and the stores stay.
-	return m.remove("*/*.log", "*.out", "ring/*/data", "ring/*/logs", "ring/*/bin", "ring/*/tool", "ring/*/*.*", "agent-*/reload")
+	return m.remove("*/*.log", "*.out", "ring/*/data", "ring/*/logs", "ring/*/bin", "ring/*/tool", "ring/*/*.*", "agent-*/reload",
+		"nodes")
 }
 
 // secure starts the controller and a stock ring, and runs the script on them.
@@ -101,6 +112,10 @@ func (m *maker) secure(a addition) error {
 		return err
 	}
 
+	if a.racks > 0 {
+		return m.simulate(a)
+	}
+
 	cluster, err := plainring.Join(m.ctx, m.Plane, m.Hosts,
 		plainring.Options{Dir: m.Dir, Bin: m.Bin, Cache: "build/cassandra", Nodes: a.nodes, Env: a.env,
 			Say: func(s string) { fmt.Println(s) }})
@@ -109,6 +124,33 @@ func (m *maker) secure(a addition) error {
 	}
 	defer cluster.Close()
 
+	return m.runScript(m.ctx, a.script)
+}
+
+// simulate runs the script on a simulated ring whose nodes can restart.
+func (m *maker) simulate(a addition) error {
+	ring := fleetsim.Ring{Cluster: "shop", First: 1, Nodes: a.nodes, Datacenters: 1, Racks: a.racks}
+	if err := m.run([]string{"cluster", "create", ring.Cluster, "--ca", "root", "--cassandra-name", ring.Cluster}); err != nil {
+		return err
+	}
+
+	spec, err := fleetsim.Over(m.Plane, m.Nodes(), 1, released.Pace, ring)
+	if err != nil {
+		return fmt.Errorf("describe the simulated ring: %w", err)
+	}
+	spec.Lifelike = true
+	if err := fleetsim.Lay(m.ctx, spec, fleetsim.TokensOf(m.Plane)); err != nil {
+		return fmt.Errorf("write the folders of the simulated ring: %w", err)
+	}
+
+	if m.fleet, err = fleetsim.Start(spec, m.Bin); err != nil {
+		return fmt.Errorf("start the simulated ring: %w", err)
+	}
+	defer m.fleet.Kill()
+
+	if err := m.proved(ring); err != nil {
+		return err
+	}
 	return m.runScript(m.ctx, a.script)
 }
 

@@ -118,11 +118,11 @@ func (m *maker) join() (err error) {
 	if m.fleet, err = m.Agents(m.Bin, released.Pace.Boot, rings...); err != nil {
 		return err
 	}
-	return m.proved()
+	return m.proved(rings...)
 }
 
 // proved waits until a neighbour has proved the certificate of every node.
-func (m *maker) proved() error {
+func (m *maker) proved(rings ...fleetsim.Ring) error {
 	return controllers.Eventually(m.ctx, patience, func() error {
 		for _, r := range rings {
 			nodes, err := m.List(m.ctx, r)
