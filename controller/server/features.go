@@ -85,6 +85,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/server/superseded"
 	"github.com/cassandra-security-manager/csm/controller/web"
 )
 
@@ -101,6 +102,7 @@ var features = []struct {
 	{hsmlog.Module(), Services.hsm},
 	{state.Module{Name: "vault"}, Services.vault},
 	{state.Module{Name: "apitls"}, func(s Services) feature.Feature { return s.apiPort.Feature(s.Env.Controller) }},
+	{state.Module{Name: "superseded"}, func(s Services) feature.Feature { return superseded.Feature(s.Quorum) }},
 	{state.Module{Name: "tracing"}, func(s Services) feature.Feature { return s.Traces.Feature() }},
 	{authority.Module(), Services.authority},
 	{rules.Module(), Services.rules},

@@ -15,12 +15,14 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/erasure"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/former"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/ports"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/controller/server/superseded"
 	"github.com/cassandra-security-manager/csm/controller/server/upkeep"
 	"github.com/cassandra-security-manager/csm/shared/owner"
 )
@@ -47,6 +49,18 @@ func Run(ctx context.Context, cfg settings.Config, log *slog.Logger, ready func(
 	if b.Identity, err = datadir.OpenIdentity(d); err != nil {
 		return err
 	}
+
+	if ready == nil {
+		ready = func() {}
+	}
+	stop, err := superseded.Load(d)
+	if err != nil {
+		return err
+	}
+	if stop != nil {
+		return b.refuseAll(ctx, *stop, ready)
+	}
+
 	if b.Vault, err = settings.UseVault(cfg, b.Logger); err != nil {
 		return err
 	}
@@ -63,7 +77,7 @@ func Run(ctx context.Context, cfg settings.Config, log *slog.Logger, ready func(
 	if err != nil {
 		return err
 	}
-	return b.run(ctx, ready)
+	return b.runUntilSuperseded(ctx, ready)
 }
 
 // fatal ends the process after a fault that puts its state in doubt. The supervisor restarts it, and the startup checks
@@ -74,7 +88,7 @@ func (b Base) fatal(err error) {
 }
 
 // run opens the state and the quorum, wires the services and serves them.
-func (b Base) run(ctx context.Context, ready func()) error {
+func (b Base) run(ctx context.Context, recovery *supersession, ready func()) error {
 	ccfg, err := domain.ConsensusConfig(b.Config, b.Installation, b.Identity, b.KEK, b.fatal, b.Logger)
 	if err != nil {
 		return err
@@ -96,6 +110,7 @@ func (b Base) run(ctx context.Context, ready func()) error {
 	s := &server{upkeep: &upkeep.Upkeep{Config: b.Config, Installation: b.Installation, Identity: b.Identity, Logger: b.Logger}}
 	ccfg.Drill, ccfg.Clock = b.Simulator, b.Simulator.Clock()
 	ccfg.Able, ccfg.SignMember, ccfg.Tracer = s.upkeep.Able, s.upkeep.SignController, b.Traces.Tracer()
+	ccfg.Superseded = func(stop former.Stop) { b.supersede(recovery, stop) }
 	if s.node, err = consensus.Open(ctx, ccfg, store); err != nil {
 		return err
 	}
@@ -108,5 +123,5 @@ func (b Base) run(ctx context.Context, ready func()) error {
 	if err := s.Keyring.Unseal(ctx); err != nil {
 		b.Logger.Debug("the keyring is not open yet", "error", err)
 	}
-	return s.serve(ctx, ready)
+	return s.serve(ctx, recovery.serving, ready)
 }

@@ -28,8 +28,13 @@ type server struct {
 }
 
 // serve opens every port, then runs the loops beside them until the context ends, and the drain after it, or one of them fails.
-func (s *server) serve(stop context.Context, ready func()) error {
-	life, end := context.WithCancel(context.WithoutCancel(stop))
+// When serving ends, they end without a drain.
+func (s *server) serve(stop, serving context.Context, ready func()) error {
+	if serving.Err() != nil {
+		return nil
+	}
+
+	life, end := context.WithCancel(serving)
 	defer end()
 	group, ctx := errgroup.WithContext(life)
 	// Shutdown waits for every request, and a watch never ends by itself: watches are told to end.
@@ -102,9 +107,7 @@ func (s *server) serve(stop context.Context, ready func()) error {
 	}
 	s.Logger.Info("controller runs", "region", s.Config.Region, "api", s.Config.Listen.API, "agents", s.Config.Listen.Agents,
 		"cluster", s.Config.Listen.Cluster, "pki", s.Config.Listen.PKI)
-	if ready != nil {
-		ready()
-	}
+	ready()
 	defer context.AfterFunc(stop, func() { s.drained(); end() })()
 	return group.Wait()
 }

@@ -44,6 +44,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/ports"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/controller/server/superseded"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
@@ -78,6 +79,7 @@ type Quorum interface {
 	localkek.Quorum
 	rest.Quorum
 	routing.Quorum
+	superseded.Quorum
 	systemapi.Members
 }
 
@@ -226,16 +228,24 @@ func (s Services) ldapDirectories() map[string]database.Directory {
 
 // newAPIPort returns the holder of the API port's certificates, with the source that api_tls names.
 func (s Services) newAPIPort() *apitls.Port {
-	c := s.Config.APITLS
-	p := &apitls.Port{AskClientCertificate: c.AskClientCertificate, Roots: s.Identity.Roots, Clock: s.Clock, Logger: s.Logger}
+	p := s.savedAPIPort()
+	if source, ok := p.Source.(*apitls.Issued); ok {
+		source.Issue, source.Record, source.Issuer = s.Issuance.Issue, s.Ledger.Get, s.Authorities.Issuer
+	}
+	return p
+}
+
+// savedAPIPort returns a holder that needs no state. It is good for one Refresh, which only reads files.
+func (b Base) savedAPIPort() *apitls.Port {
+	c := b.Config.APITLS
+	p := &apitls.Port{AskClientCertificate: c.AskClientCertificate, Roots: b.Identity.Roots, Clock: b.Clock, Logger: b.Logger}
 	switch {
 	case c.Certificate != "":
-		p.Source = &apitls.File{Config: c, Clock: s.Clock}
+		p.Source = &apitls.File{Config: c, Clock: b.Clock}
 	case c.Authority != "":
-		p.Source = &apitls.Issued{Config: c, Advertise: s.Config.Advertise, Region: s.Config.Region,
-			Actor: identity.ControllerID(s.Installation.TrustDomain(), s.Installation.Name).String(),
-			Path:  s.Identity.Dir.Path("identity", "api.pem"),
-			Issue: s.Issuance.Issue, Record: s.Ledger.Get, Issuer: s.Authorities.Issuer, Clock: s.Clock}
+		p.Source = &apitls.Issued{Config: c, Advertise: b.Config.Advertise, Region: b.Config.Region,
+			Actor: identity.ControllerID(b.Installation.TrustDomain(), b.Installation.Name).String(),
+			Path:  b.Identity.Dir.Path("identity", "api.pem"), Clock: b.Clock}
 	}
 	return p
 }

@@ -98,6 +98,14 @@ groups:
       summary: "Agents have seen a later state than the controllers have"
       description: "The controllers were put back from a disk snapshot. Later revocations are lost, and these agents renew nothing."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/state-rolled-back.md
+  - alert: CSMFormerControllers
+    expr: "max(csm_former_controllers) > 0"
+    labels:
+      severity: critical
+    annotations:
+      summary: "Controllers from before a recovery or restore run again"
+      description: "They may have formed a second system. csm doctor names them; stop them, and find what they have issued."
+      runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/no-quorum.md
   - alert: CSMStateNotVerified
     expr: "time() - max(csm_state_checksum_last_verified_timestamp_seconds) > 172800"
     for: 1h

@@ -72,6 +72,7 @@ tests:
   - {eval_time: 26h, alertname: CSMSealUntested, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateDiffers, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateRolledBack, exp_alerts: []}
+  - {eval_time: 26h, alertname: CSMFormerControllers, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateNotVerified, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMStateNotVerifiedSilent, exp_alerts: []}
   - {eval_time: 26h, alertname: CSMClockOff, exp_alerts: []}
@@ -269,6 +270,20 @@ tests:
         summary: "Agents have seen a later state than the controllers have"
         description: "The controllers were put back from a disk snapshot. Later revocations are lost, and these agents renew nothing."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/state-rolled-back.md
+- name: CSMFormerControllers
+  interval: 1m
+  input_series:
+  - series: "csm_former_controllers{instance=\"csm3:9644\", job=\"csm\"}"
+    values: "2x10"
+  alert_rule_test:
+  - eval_time: 1m
+    alertname: CSMFormerControllers
+    exp_alerts:
+    - exp_labels: {severity: critical}
+      exp_annotations:
+        summary: "Controllers from before a recovery or restore run again"
+        description: "They may have formed a second system. csm doctor names them; stop them, and find what they have issued."
+        runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/no-quorum.md
 - name: CSMStateNotVerified
   interval: 1m
   input_series:

@@ -24,8 +24,8 @@ func recoverCommand() *cobra.Command {
 		Use: "recover", Short: "Recover with this controller alone after the majority was lost, or after a disk rollback",
 		Args: cobra.NoArgs,
 		Long: "Use it when so many controllers are lost for good that the others have no majority. The command first shows what may be lost. Then this controller continues alone\n" +
-			"with its state, under new data keys. All other controllers are shut out and must join again. Never start one of them with its old folder: two of them could\n" +
-			"continue as a second system. If the command is interrupted, it has changed nothing; run it again.\n" +
+			"with its state, under new data keys. All other controllers are shut out and must join again. One that starts with its old folder stops serving when it\n" +
+			"reaches this one. Until then, a majority of them is a second system. If the command is interrupted, it has changed nothing; run it again.\n" +
 			"With --rolled-back it does the same for controllers that were put back from a disk snapshot, so that agents accept them again.",
 		Example: "  csm-controller recover --dry-run\n  csm-controller recover --plan 3f0c5a1be2d7c604\n" +
 			"  csm-controller recover --rolled-back --dry-run",

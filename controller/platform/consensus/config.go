@@ -12,6 +12,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/diskspace"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/former"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/raftlog"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -60,6 +61,9 @@ type Config struct {
 	SignMember func(ctx context.Context, name string, csr []byte) (chain, bundle [][]byte, err error)
 	// Fatal ends the process when the disk hangs or the log can no longer be trusted. It need not return.
 	Fatal func(error)
+	// Superseded is called once if the system was recovered without this controller. The Node has then left the quorum, and
+	// the caller must stop serving. It must not call Close. Optional.
+	Superseded func(former.Stop)
 	// StallLimit is how long the disk may hang before Fatal is called. DefaultStallLimit when zero.
 	StallLimit time.Duration
 	// MinWriteTimeout extends the timeouts of all proposals, for a caller that cannot retry them. Optional.

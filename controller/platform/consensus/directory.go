@@ -34,14 +34,25 @@ type directory struct {
 	advertised map[string]string
 	byKey      map[[32]byte]Member
 	removed    map[[32]byte]bool
+	// former names those of removed that a recovery or restore has left behind.
+	former map[[32]byte]string
+	era    members.Era
 }
 
 // reload rereads the members table.
 func (d *directory) reload(ctx context.Context, store *state.Store) error {
 	var list []Member
 	var removed map[[32]byte]bool
+	var former map[[32]byte]string
+	var era members.Era
 	err := store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		if list, err = members.List(ctx, q); err != nil {
+			return err
+		}
+		if era, err = members.LastEra(ctx, q); err != nil {
+			return err
+		}
+		if former, err = members.Former(ctx, q); err != nil {
 			return err
 		}
 		removed, err = members.RemovedKeys(ctx, q)
@@ -62,6 +73,7 @@ func (d *directory) reload(ctx context.Context, store *state.Store) error {
 		}
 	}
 	d.recorded, d.byKey, d.removed = list, byKey, removed
+	d.former, d.era = former, era
 	d.applyAdvertised()
 	return nil
 }
@@ -103,6 +115,20 @@ func (d *directory) all() []Member {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return d.list
+}
+
+// eraAndMembers returns both from one reading of the state.
+func (d *directory) eraAndMembers() (members.Era, []Member) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return d.era, d.list
+}
+
+func (d *directory) formerName(key [32]byte) (name string, isFormer bool) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	name, isFormer = d.former[key]
+	return name, isFormer
 }
 
 // trusted is every approved member.

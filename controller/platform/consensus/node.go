@@ -14,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 	"google.golang.org/grpc"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/former"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/gather"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/gossip"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/raftlog"
@@ -65,6 +66,9 @@ type Node struct {
 	joins     *rate.Limiter
 	matched   matched
 	regions   regions
+	// formerCalls are those of controllers from before a recovery. superseded is set once this controller knows that it is one.
+	formerCalls former.Calls
+	superseded  atomic.Pointer[former.Stop]
 	// methods is nil until ServePeers is called.
 	methods atomic.Pointer[peerMethods]
 
@@ -142,7 +146,7 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 		return nil, err
 	}
 	n.trans = transport.New(transport.Config{Listener: cfg.Listener, Advertise: cfg.Advertise, Certificate: cfg.Identity.Certificate,
-		Roots: cfg.Identity.Roots, Guard: n.dir, Logger: cfg.Logger, Line: cfg.Drill.Line})
+		Roots: cfg.Identity.Roots, Guard: n.dir, Outsiders: outsiders{n}, Logger: cfg.Logger, Line: cfg.Drill.Line})
 	n.clients.trans = n.trans
 	if err := n.startRaft(snaps, bootstrap); err != nil {
 		return nil, err
@@ -156,7 +160,8 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 		Listener: n.trans.Listener(transport.Gossip), Dial: n.dialGossip, Epoch: uint64(cfg.Clock.Now().UnixMilli())}); err != nil {
 		return nil, err
 	}
-	for _, loop := range []func(){n.followTable, n.followLeadership, n.probe, n.followTicks, n.watchDisk, n.watchLeader, n.recordMove} {
+	for _, loop := range []func(){n.followTable, n.followLeadership, n.probe, n.followTicks, n.watchDisk, n.watchLeader, n.recordMove,
+		n.watchForRecovery} {
 		n.wg.Add(1)
 		go func() {
 			defer n.wg.Done()

@@ -19,7 +19,8 @@ import (
 //
 //	node.json    system and installation IDs; init and join write it last, so it marks a complete installation
 //	kek/         the key-encryption key, sealed
-//	identity/    the controller's key and certificate, the system bundle, and any cross-certificates
+//	identity/    the controller's key and certificate, the system bundle, and any cross-certificates;
+//	             superseded.json if a recovery has stopped this controller
 //	raft/ snapshots/ state/   see controller/platform/consensus and controller/platform/state
 //	crls/        the newest signed revocation lists; a cache
 //	vault-refused  hash of a secret ID that Vault refused, so that a restart does not send it again

@@ -58,6 +58,34 @@ type problem struct {
 
 // Open creates the socket in dir, in place of one that an earlier run left.
 func Open(dir datadir.Dir, trustDomain string, dom *domain.Domain, keeper *localkek.Keeper, log *slog.Logger) (*Socket, error) {
+	l, err := listen(dir)
+	if err != nil {
+		return nil, err
+	}
+
+	d := &Socket{dom: dom, trustDomain: trustDomain, keeper: keeper, l: l}
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /admins", d.handle(d.add))
+	mux.HandleFunc("POST "+withRole, d.handle(d.add))
+	mux.HandleFunc("POST /admins/revoke", d.handle(d.revoke))
+	mux.HandleFunc("POST "+unsealPath, d.handle(d.unseal))
+	d.http = ports.HTTPServer(mux, log)
+	return d, nil
+}
+
+// OpenRefusing creates a socket that answers every command with an error.
+func OpenRefusing(dir datadir.Dir, refusal error, log *slog.Logger) (*Socket, error) {
+	l, err := listen(dir)
+	if err != nil {
+		return nil, err
+	}
+
+	d := &Socket{l: l}
+	d.http = ports.HTTPServer(d.handle(func(context.Context, adminRequest) (adminResponse, error) { return adminResponse{}, refusal }), log)
+	return d, nil
+}
+
+func listen(dir datadir.Dir) (net.Listener, error) {
 	path := dir.Socket()
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -70,14 +98,7 @@ func Open(dir datadir.Dir, trustDomain string, dom *domain.Domain, keeper *local
 	if err := os.Chmod(path, 0o600); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	d := &Socket{dom: dom, trustDomain: trustDomain, keeper: keeper, l: l}
-	mux := http.NewServeMux()
-	mux.HandleFunc("POST /admins", d.handle(d.add))
-	mux.HandleFunc("POST "+withRole, d.handle(d.add))
-	mux.HandleFunc("POST /admins/revoke", d.handle(d.revoke))
-	mux.HandleFunc("POST "+unsealPath, d.handle(d.unseal))
-	d.http = ports.HTTPServer(mux, log)
-	return d, nil
+	return l, nil
 }
 
 // Run serves the socket until ctx ends.

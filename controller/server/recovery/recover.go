@@ -28,6 +28,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/recovery/era"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/controller/server/superseded"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/owner"
@@ -256,6 +257,11 @@ func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *sl
 		return res, err
 	}
 	res.Era = era.Era
+
+	// An earlier recovery may have stopped this controller. Its signer is no member of the new era, so its proof no longer counts.
+	if err := superseded.Forget(s.dir); err != nil {
+		return res, err
+	}
 	if err := r.Install(ctx, s.dir, s.ccfg); err != nil {
 		return res, err
 	}

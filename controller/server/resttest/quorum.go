@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/former"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/region"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -289,6 +290,9 @@ func (q *Quorum) Doors() []consensus.Door {
 
 // Removed returns nil: csm1 stays a member.
 func (q *Quorum) Removed() error { return nil }
+
+// FormerCallers returns none: a World has no cluster port.
+func (q *Quorum) FormerCallers() []former.Caller { return nil }
 
 // StateAge is the same as Age.
 func (q *Quorum) StateAge() time.Duration { return q.Age() }

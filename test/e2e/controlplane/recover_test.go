@@ -3,6 +3,8 @@
 package controlplane_test
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -39,8 +41,8 @@ func (w world) killed(c *controllers.Controller, args ...string) {
 	}
 }
 
-// Recovery says what may be lost and needs that plan's hash. It survives kills at any moment. An excluded controller
-// stays out until it joins again under its old name.
+// Recovery says what may be lost and needs that plan's hash. It survives kills at any moment. The former controllers
+// stop serving, and stay out until they join again under their old names.
 func TestOneControllerGoesOnWhenTheMajorityIsGone(t *testing.T) {
 	t.Parallel()
 	w := start(t)
@@ -79,25 +81,39 @@ func TestOneControllerGoesOnWhenTheMajorityIsGone(t *testing.T) {
 		t.Fatalf("clusters %+v", list)
 	}
 
-	w.must(second.Start()) // with its old folder, it can neither lead nor rejoin
-	outside := func() error {
-		var sys struct{ State string }
-		if err := w.API.On(ctx, second.Address(9640), http.MethodGet, "/v1/system", nil, &sys); err != nil {
-			return err
-		}
-		if sys.State != "no-quorum" {
-			return fmt.Errorf("it says %s", sys.State)
-		}
-		return nil
-	}
-	w.must(controllers.Eventually(ctx, 20*time.Second, outside))
+	w.must(second.Start()) // with their old folders, the two have a majority
+	w.must(third.Start())
+	w.isSuperseded(second)
+	w.isSuperseded(third)
+	w.reportsFormer(survivor, second.Name+" (has stopped serving), "+third.Name+" (has stopped serving)")
+
 	var members struct{ Items []struct{ Name string } }
 	w.must(w.API.On(ctx, survivor.Address(9640), http.MethodGet, "/v1/system/controllers", nil, &members))
 	if len(members.Items) != 1 {
 		t.Fatalf("controllers %+v", members)
 	}
+
+	// The stop needs no other controller after a restart.
+	for _, c := range w.Controllers {
+		c.Kill()
+	}
+	w.must(second.Start())
+	w.isSuperseded(second)
 	second.Kill()
 
+	// Apart from the others, it can be recovered to read its state.
+	out, err = second.Command(ctx, "recover", "--dry-run")
+	w.must(err)
+	_, err = second.Command(ctx, "recover", "--plan", planHash.FindStringSubmatch(out)[1])
+	w.must(err)
+	w.must(second.Start())
+	w.must(controllers.Eventually(ctx, time.Minute, func() error {
+		return w.API.On(ctx, second.Address(9640), http.MethodGet, "/v1/tenants/default/certificates", nil, nil)
+	}))
+	second.Kill()
+
+	w.must(survivor.Start())
+	w.must(w.Wait(ctx, 1))
 	for _, c := range []*controllers.Controller{second, third} {
 		if out, err := c.Command(ctx, "reset-identity", "--yes"); err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -107,6 +123,31 @@ func TestOneControllerGoesOnWhenTheMajorityIsGone(t *testing.T) {
 	w.must(w.Wait(ctx, 3))
 	survivor.Kill()
 	w.must(w.cluster("last"))
+}
+
+func (w world) isSuperseded(c *controllers.Controller) {
+	w.t.Helper()
+	w.must(controllers.Eventually(w.t.Context(), time.Minute, func() error {
+		err := w.API.On(w.t.Context(), c.Address(9640), http.MethodGet, "/v1/system", nil, nil)
+		if p, ok := errors.AsType[*controllers.Problem](err); !ok || p.Reason != "superseded" {
+			return fmt.Errorf("%s: got %v, want the refusal superseded", c.Name, err)
+		}
+		return nil
+	}))
+}
+
+func (w world) reportsFormer(c *controllers.Controller, names string) {
+	w.t.Helper()
+	w.must(controllers.Eventually(w.t.Context(), time.Minute, func() error {
+		var status json.RawMessage
+		if err := w.API.On(w.t.Context(), c.Address(9640), http.MethodGet, "/v1/system", nil, &status); err != nil {
+			return err
+		}
+		if !strings.Contains(string(status), names) {
+			return fmt.Errorf("got %s, want a condition with %q", status, names)
+		}
+		return nil
+	}))
 }
 
 // TestALostControllerIsReplacedUnderItsName: remove it, let an empty one join with the same name.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -52,6 +53,26 @@ func LastEra(ctx context.Context, q state.Querier) (e Era, err error) {
 		return Era{}, nil
 	}
 	return e, err
+}
+
+// Former returns the names, by their keys, of the controllers that an era has left behind. Those were removed at its very time.
+func Former(ctx context.Context, q state.Querier) (map[[32]byte]string, error) {
+	scan := func(row state.Scanner) (m Member, err error) {
+		var key []byte
+		err = row.Scan(&key, &m.Name)
+		copy(m.Key[:], key)
+		return m, err
+	}
+	all, err := state.Collect(ctx, q, scan, "SELECT key, name FROM removed_members WHERE removed_ms IN (SELECT begun_ms FROM eras)")
+	if err != nil {
+		return nil, fmt.Errorf("list the former controllers: %w", err)
+	}
+
+	names := map[[32]byte]string{}
+	for _, m := range all {
+		names[m.Key] = m.Name
+	}
+	return names, nil
 }
 
 // beginEra replaces the members table with the surviving members and fences the keys of all others. It is refused

@@ -2,10 +2,12 @@
 // split by ALPN into raft's streams, gossip's streams and gRPC.
 //
 // It keeps one invariant: a connection stays open only while the guard allows its key, and Recheck closes the others. A
-// client without a certificate can reach only gRPC, where only the admission service accepts it.
+// client without a certificate can reach only gRPC, where only the admission service accepts it. A client
+// that the guard refuses gets at most one answer from Outsiders.
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -29,6 +31,8 @@ const (
 	GRPC   = "h2"
 	// Aside is gRPC between members that drills do not affect. It is used to stop a drill immediately.
 	Aside = "csm-aside/1"
+	// Inquiry is one question and one answer between controllers that need not trust each other.
+	Inquiry = "csm-inquiry/1"
 )
 
 const (
@@ -62,9 +66,11 @@ type Config struct {
 	Advertise   string
 	Certificate func() (*tls.Certificate, error)
 	// Roots are appended to the chain, so that a joining controller that has only the pin can verify it.
-	Roots  func() []*x509.Certificate
-	Guard  Guard
-	Logger *slog.Logger
+	Roots func() []*x509.Certificate
+	Guard Guard
+	// Outsiders is optional.
+	Outsiders Outsiders
+	Logger    *slog.Logger
 	// Line wraps each connection, so that a drill can delay incoming data (controller/ops/drill/simulate). The
 	// transport calls known with the peer controller's name after the handshake. Optional.
 	Line func(c net.Conn) (line net.Conn, known func(controller string))
@@ -95,6 +101,9 @@ func New(cfg Config) *Transport {
 	}
 	t.server = identity.Base()
 	t.server.NextProtos = []string{Raft, Gossip, GRPC, Aside}
+	if cfg.Outsiders != nil {
+		t.server.NextProtos = append(t.server.NextProtos, Inquiry)
+	}
 	t.server.ClientAuth = tls.RequestClientCert
 	t.server.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return t.own() }
 	t.server.VerifyConnection = func(cs tls.ConnectionState) error {
@@ -104,6 +113,10 @@ func New(cfg Config) *Transport {
 			}
 			return fault.New(fault.Unauthenticated, "no-certificate", "only members may speak %s", cs.NegotiatedProtocol)
 		}
+		if t.completesHandshake(cs) {
+			return nil
+		}
+
 		_, err := cfg.Guard.Verify(cs.PeerCertificates)
 		return err
 	}
@@ -186,14 +199,22 @@ func (t *Transport) handshake(raw net.Conn) (*Conn, error) {
 	if err := tc.Handshake(); err != nil {
 		return nil, err
 	}
-	raw.SetDeadline(time.Time{})
+
 	c := &Conn{Conn: tc, State: tc.ConnectionState(), t: t}
+	if c.State.NegotiatedProtocol == Inquiry {
+		return nil, cmp.Or(t.cfg.Outsiders.Answer(KeyOf(c.State.PeerCertificates[0]), tc), errAnswered)
+	}
+
+	raw.SetDeadline(time.Time{})
 	if t.lists[c.State.NegotiatedProtocol] == nil {
 		return nil, fmt.Errorf("no known protocol")
 	}
 	if certs := c.State.PeerCertificates; len(certs) > 0 {
 		peer, err := t.cfg.Guard.Verify(certs)
 		if err != nil {
+			if t.cfg.Outsiders != nil {
+				t.cfg.Outsiders.Refused(KeyOf(certs[0]))
+			}
 			return nil, err
 		}
 		c.Peer = &peer

@@ -1,0 +1,57 @@
+package superseded
+
+import (
+	"context"
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/former"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+)
+
+var formerControllers = health.Define(health.Kind{Type: "former-controllers", Scope: health.System, Severity: health.Error,
+	Check: health.CheckControllers, Runbook: "no-quorum", Observer: health.Witness, Urgent: true,
+	Doc: "Controllers from before a recovery or restore run again, and may have formed a second system."})
+
+var formerCallers = feature.Desc("csm_former_controllers",
+	"Controllers from before a recovery or restore that have called this one within the last minute.")
+
+// Quorum knows the former controllers that have called. *consensus.Node implements it.
+type Quorum interface {
+	FormerCallers() []former.Caller
+}
+
+// Feature returns the condition and the metric of former controllers.
+func Feature(q Quorum) feature.Feature {
+	collect := func(_ context.Context, to chan<- prometheus.Metric) error {
+		feature.Gauge(to, formerCallers, float64(len(q.FormerCallers())))
+		return nil
+	}
+
+	return feature.Feature{
+		Conditions: func(context.Context) ([]health.Condition, error) { return conditions(q.FormerCallers()), nil },
+		Metrics:    []feature.Metrics{{Descs: []*prometheus.Desc{formerCallers}, Collect: collect}},
+	}
+}
+
+func conditions(callers []former.Caller) []health.Condition {
+	if len(callers) == 0 {
+		return nil
+	}
+
+	var names []string
+	for _, c := range callers {
+		if c.Stopped {
+			names = append(names, c.Name+" (has stopped serving)")
+		} else {
+			names = append(names, c.Name+" (may still serve)")
+		}
+	}
+
+	return []health.Condition{formerControllers.On("system",
+		"controllers from before the recovery or restore run again: %s. This system does not know what they have issued or changed since",
+		strings.Join(names, ", ")).
+		Do("stop csm-controller on each of them now. Before you reset them, read in the runbook how to find what they issued")}
+}
