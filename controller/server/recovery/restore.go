@@ -156,6 +156,11 @@ func (w *restoration) run(ctx context.Context, scratch string, from backup.File)
 		return err
 	}
 	id, kek, err := setup.CreateKeys(w.dir, w.cfg)
+	if fault.HasReason(err, "no-custodians") {
+		return fault.New(fault.Invalid, "no-custodians", "the restored controller has a new key, which no custodians can open yet").
+			Do("write `seal: {type: file, also: [{type: custodians}]}` into controller.yaml, and repeat the command; " +
+				"`csm key custodians` says when the seal file can go")
+	}
 	if err != nil {
 		return err
 	}
