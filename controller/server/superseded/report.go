@@ -4,8 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/former"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -15,9 +13,6 @@ var formerControllers = health.Define(health.Kind{Type: "former-controllers", Sc
 	Check: health.CheckControllers, Runbook: "no-quorum", Observer: health.Witness, Urgent: true,
 	Doc: "Controllers from before a recovery or restore run again, and may have formed a second system."})
 
-var formerCallers = feature.Desc("csm_former_controllers",
-	"Controllers from before a recovery or restore that have called this one within the last minute.")
-
 // Quorum knows the former controllers that have called. *consensus.Node implements it.
 type Quorum interface {
 	FormerCallers() []former.Caller
@@ -25,14 +20,9 @@ type Quorum interface {
 
 // Feature returns the condition and the metric of former controllers.
 func Feature(q Quorum) feature.Feature {
-	collect := func(_ context.Context, to chan<- prometheus.Metric) error {
-		feature.Gauge(to, formerCallers, float64(len(q.FormerCallers())))
-		return nil
-	}
-
 	return feature.Feature{
 		Conditions: func(context.Context) ([]health.Condition, error) { return conditions(q.FormerCallers()), nil },
-		Metrics:    []feature.Metrics{{Descs: []*prometheus.Desc{formerCallers}, Collect: collect}},
+		Metrics:    []feature.Metrics{metrics(q)},
 	}
 }
 
