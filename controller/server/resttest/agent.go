@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"net"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
@@ -14,6 +15,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/test/harness/port"
 )
 
 // Agent is the agent of a joined node. It reports only when the test tells it to.
@@ -27,7 +29,8 @@ type Agent struct {
 	Store       *agentv1.StoreFacts
 }
 
-// Join lets a node's agent join a cluster in mode manage and connect; nothing is installed.
+// Join lets a node's agent join a cluster in mode manage and connect; nothing is installed. Its address is made up, and a
+// connection to it fails the test.
 func (w *World) Join(cluster, node string) *Agent {
 	w.t.Helper()
 	ctx := context.Background()
@@ -48,6 +51,24 @@ func (w *World) Join(cluster, node string) *Agent {
 			Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: "10.0.0.1", Port: 7000}}}}
 	a.Reconnect()
 	return a
+}
+
+// HangUpOnCQL gives the node a CQL port on loopback that closes each connection. A test needs it if the controller logs in to the ring.
+func (a *Agent) HangUpOnCQL() {
+	a.w.t.Helper()
+	l, err := port.Listen()
+	a.w.must(err)
+	a.w.t.Cleanup(func() { l.Close() })
+
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			c.Close()
+		}
+	}()
+
+	address := l.Addr().(*net.TCPAddr)
+	a.Instance.RpcAddress, a.Instance.NativePort = address.IP.String(), uint32(address.Port)
+	a.Report()
 }
 
 // Reconnect opens a new stream.

@@ -111,7 +111,7 @@ func (f *fixture) populate(tenant, id, url string) {
 		"pem": string(f.world.ForeignCA()), "expireTime": "2026-04-01T00:00:00Z"}
 	post(201, "/authorities", fields{"id": id, "regions": []string{"eu"}})
 	post(201, "/clusters", fields{"id": id, "authority": id})
-	f.world.Join("tenants/"+tenant+"/clusters/"+id, id)
+	f.world.Join("tenants/"+tenant+"/clusters/"+id, id).HangUpOnCQL()
 	post(201, "/certificates:issue", fields{"authority": id, "serverKey": "P-384", "dns": dns, "subject": id})
 	post(201, "/templates/"+id+"/versions", fields{"text": "base: server\ndescription: " + id + "\n"})
 	post(201, "/policies/"+id+"/versions", fields{"text": "rules:\n- {name: " + id + ", require: 'true', message: never}\n"})
