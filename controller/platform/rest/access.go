@@ -85,7 +85,7 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 	if IsWatch(r) {
 		q.Leave()
 	}
-	if err := s.freshness(r, w); err != nil {
+	if err := s.freshness(r, w, ctx.Operation().OperationID); err != nil {
 		return err
 	}
 	if r.URL.Query().Get("consistency") == "linearizable" { // a role may have just been revoked
@@ -145,7 +145,7 @@ func idempotencyOf(actor, path, key string) string {
 }
 
 // freshness applies the consistency parameter, "stale" (the default) or "linearizable", and sets the CSM-Age header.
-func (s *API) freshness(r *http.Request, w http.ResponseWriter) error {
+func (s *API) freshness(r *http.Request, w http.ResponseWriter, operationID string) error {
 	switch c := r.URL.Query().Get("consistency"); c {
 	case "", "stale":
 	case "linearizable":
@@ -156,12 +156,7 @@ func (s *API) freshness(r *http.Request, w http.ResponseWriter) error {
 	default:
 		return fault.New(fault.Invalid, "bad-consistency", "there is no consistency %.40q", c).Do("use stale or linearizable")
 	}
-	if age := s.Quorum.Age(); age != AgeUnknown {
-		w.Header().Set(HeaderAge, strconv.FormatFloat(max(age, 0).Seconds(), 'f', 3, 64))
-	} else {
-		w.Header().Set(HeaderAge, "unknown")
-	}
-	return nil
+	return s.reportAge(r, w, operationID)
 }
 
 // linearizeWithin is the timeout of a linearizable read.

@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/slow"
+	"github.com/cassandra-security-manager/csm/controller/platform/staleness"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -30,7 +31,7 @@ const (
 	HeaderRequestID     = "X-Request-Id"
 	HeaderCorrelationID = "X-Correlation-Id"
 	HeaderReason        = "CSM-Reason"
-	HeaderAge           = "CSM-Age"
+	HeaderAge           = staleness.Header
 	HeaderController    = "CSM-Controller"
 	HeaderIdempotency   = "Idempotency-Key"
 	HeaderIfMatch       = "If-Match"

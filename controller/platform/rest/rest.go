@@ -14,7 +14,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"log/slog"
-	"math"
 	"net/http"
 	"runtime"
 	"time"
@@ -30,9 +29,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
-
-// AgeUnknown is the age of a state that no leader has confirmed since startup.
-const AgeUnknown = time.Duration(math.MaxInt64)
 
 // Quorum says how fresh the state of this controller is.
 type Quorum interface {
@@ -95,6 +91,8 @@ type Limits struct {
 	Watches int
 	// Bookmark is how often an idle watch sends a keep-alive event.
 	Bookmark time.Duration
+	// ReadAge is the age of the state beyond which reads get status 503. Zero allows any age.
+	ReadAge time.Duration
 }
 
 // DefaultLimits returns limits that are generous for people and tools but stop a runaway loop.

@@ -24,6 +24,7 @@ type Event struct {
 	Type     string `json:"type" enum:"ADDED,MODIFIED,DELETED,BOOKMARK,ERROR" doc:"BOOKMARK says that all changes up to revision were sent"`
 	Revision uint64 `json:"revision" doc:"raft index; begin again after it"`
 	Object   any    `json:"object,omitempty" doc:"the resource as a read gives it now; only its name when it is gone"`
+	Age      string `json:"age,omitempty" doc:"as the header CSM-Age; only in a BOOKMARK, and only if the state is old"`
 }
 
 // Named is the object of an event whose resource no longer exists.
@@ -141,7 +142,7 @@ func (s *API) watch(w http.ResponseWriter, r *http.Request) error {
 		case <-wake.C():
 		case <-st.access.changed.C():
 		case <-tick.Chan():
-			if err := st.event(Event{Type: "BOOKMARK", Revision: st.since}); err != nil {
+			if err := st.keepAlive(); err != nil {
 				return nil
 			}
 		}
@@ -218,7 +219,7 @@ func (st *stream) send(ctx context.Context) error {
 			st.since = max(st.since, changes[n-1].Revision)
 		}
 		if sent {
-			return st.event(Event{Type: "BOOKMARK", Revision: st.since})
+			return st.event(st.bookmark())
 		}
 		return nil
 	}

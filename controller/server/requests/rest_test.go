@@ -486,6 +486,7 @@ type event struct {
 	Type     string
 	Revision uint64
 	Object   map[string]any
+	Age      string
 }
 
 func (s *sse) next() event {

@@ -27,6 +27,7 @@ type socketMessage struct {
 	ID, Type string
 	Revision uint64
 	Object   map[string]any
+	Age      string
 }
 
 func dialSocket(t *testing.T, w *resttest.World, own *tls.Certificate, origin string) (socketClient, int) {

@@ -43,6 +43,9 @@ func (q *Quorum) Lose() {
 	})
 }
 
+// SetAge sets the age of the state.
+func (q *Quorum) SetAge(age time.Duration) { q.set(func() { q.age = age }) }
+
 // Pending adds a controller that asks to join.
 func (q *Quorum) Pending(name, fingerprint string) {
 	q.set(func() {
@@ -136,12 +139,12 @@ func (q *Quorum) Status(context.Context) (consensus.Status, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	st := consensus.Status{ClusterID: systemID, Name: "csm1", Leader: "csm1", Term: 1,
-		Applied: q.world.Log.Store.Applied(), Age: q.age, Quorum: q.err == nil,
+		Applied: q.world.Log.Store.Applied(), Age: q.age, Quorum: q.err == nil, Writes: consensus.WritesPossible,
 		Members: append([]consensus.MemberStatus{{Name: "csm1", Region: "eu", Zone: "a", Address: "csm1:9642", ID: "id1",
 			Voter: true, State: "leader", Reachable: true,
 			Applied: q.world.Log.Store.Applied(), Version: "dev", DiskFree: 0.5, DiskLimit: 0.05, KeyFingerprint: "aa"}}, q.extra...)}
 	if q.err != nil {
-		st.Leader, st.Problems = "", []string{q.err.Error()}
+		st.Leader, st.Problems, st.Writes = "", []string{q.err.Error()}, consensus.WritesUnknown
 	}
 	return st, nil
 }

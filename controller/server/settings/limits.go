@@ -2,9 +2,11 @@ package settings
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/staleness"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
@@ -14,6 +16,9 @@ type Limits struct {
 	RequestsPerSecond int `yaml:"requests_per_second"`
 	// Certificates per hour for one node, identity or set of names, 10 to 1000000.
 	CertificatesPerHour int `yaml:"certificates_per_hour"`
+	// A controller whose state is older than this answers reads with status 503, except for the status and revocation lists.
+	// At least 5s. With 0s, it answers at any age.
+	MaxReadAge time.Duration `yaml:"max_read_age"`
 }
 
 func defaultLimits() Limits {
@@ -28,9 +33,14 @@ func (l Limits) check(p *config.Problems) {
 	}
 	check("limits.requests_per_second", l.RequestsPerSecond)
 	check("limits.certificates_per_hour", l.CertificatesPerHour)
+
+	if l.MaxReadAge != 0 && l.MaxReadAge < staleness.OldAfter {
+		p.Add("limits.max_read_age", fmt.Sprintf("%s is too short", l.MaxReadAge),
+			"use 5s or more, so that an election does not stop reads, or 0s for no limit")
+	}
 }
 
 // API returns the limits of the REST API.
 func (l Limits) API() rest.Limits {
-	return rest.Limits{PerSecond: float64(l.RequestsPerSecond), Burst: 3 * l.RequestsPerSecond}
+	return rest.Limits{PerSecond: float64(l.RequestsPerSecond), Burst: 3 * l.RequestsPerSecond, ReadAge: l.MaxReadAge}
 }
