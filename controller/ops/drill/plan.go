@@ -119,7 +119,7 @@ func risks(s Scenario, f facts) (out []Blocker) {
 		out = append(out, Blocker{reason, fmt.Sprintf(format, args...), remedy})
 	}
 	if !f.quorum {
-		refuse("no-quorum", "see `csm status`", "the controllers have no quorum")
+		refuse("no-quorum", "see `csm status`", "this controller reaches no quorum")
 	}
 	for _, c := range f.controllers {
 		switch {

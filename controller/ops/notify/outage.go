@@ -64,7 +64,7 @@ func (n *Notifier) WatchQuorum(missingVoters func(context.Context) (missing []st
 		if len(missing) > 0 {
 			remedy = "start csm-controller on " + strings.Join(missing, ", ") + ", or repair the network; " + remedy
 		}
-		return &outage{"it cannot issue, renew or revoke certificates", remedy}
+		return &outage{"it cannot issue, renew or revoke certificates, and does not know whether other controllers can", remedy}
 	}
 	return &OutageWatch{Notifier: n, kind: health.NoQuorum, observe: observe, present: "has no quorum", past: "had no quorum"}
 }

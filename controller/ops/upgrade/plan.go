@@ -226,7 +226,7 @@ func findings(f Facts) []UpgradeFinding {
 		out = append(out, UpgradeFinding{fmt.Sprintf(format, args...), remedy})
 	}
 	if !f.Quorum {
-		add("start the controllers that are missing: `csm status` names them", "the controllers have no quorum")
+		add("start the controllers that are missing: `csm status` names them", "the controller that answers reaches no quorum")
 	}
 	for _, c := range f.Controllers {
 		switch {

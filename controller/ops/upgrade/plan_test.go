@@ -144,7 +144,7 @@ func TestFinalizingNamesFirstWhatCannotBeUndone(t *testing.T) {
 func TestWhatMakesTheNextRestartDangerousIsMendedFirst(t *testing.T) {
 	for want, change := range map[string]func(*Facts){
 		"":                             nil,
-		"the controllers have no":      func(f *Facts) { f.Quorum = false },
+		"the controller that answers":  func(f *Facts) { f.Quorum = false },
 		"csm2 does not answer":         func(f *Facts) { f.Controllers[1].Reachable = false },
 		"csm3 does not vote":           func(f *Facts) { f.Controllers[2].Voter = false },
 		"csm2 is 5000 entries behind":  func(f *Facts) { f.Controllers[1].Lag = 5000 },

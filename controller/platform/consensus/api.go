@@ -2,17 +2,17 @@ package consensus
 
 import (
 	"context"
-	"math"
 	"time"
 
 	"google.golang.org/grpc"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/staleness"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // AgeUnknown is the age of a state that no leader has confirmed since startup.
-const AgeUnknown = time.Duration(math.MaxInt64)
+const AgeUnknown = staleness.Unknown
 
 // Module returns this package's tables and commands.
 func Module() state.Module { return members.Module() }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/staleness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -18,6 +19,9 @@ var (
 	controllerUnreachable = health.Define(health.Kind{Type: "controller-unreachable", Scope: health.Controller,
 		Severity: health.Warning, Worst: health.Error, Check: health.CheckControllers, Runbook: "controller-lost",
 		Observer: health.Peers, Doc: "A controller does not answer. For a voter, it is an error after 15 minutes."})
+	controllerBehind = health.Define(health.Kind{Type: "controller-behind", Scope: health.Controller,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "The controller that answers reaches a quorum, but its state is old. It may not know of a problem."})
 	clocksDiffer = health.Define(health.Kind{Type: "clock-offset", Scope: health.Controller, Severity: health.Warning,
 		Check: health.CheckControllers, Runbook: "clock-wrong",
 		Doc: "The clock of a controller differs from that of the one that answers."})
@@ -42,6 +46,10 @@ func (n *Node) problems(ctx context.Context, s Status) (out []health.Condition) 
 	self := resource.Controller(s.Name)
 	if !s.Quorum {
 		out = append(out, health.NoQuorum.On(self, "%v", n.noQuorum()))
+	}
+	if s.Quorum && staleness.IsOld(s.Age) {
+		out = append(out, controllerBehind.On(self, "%s", staleness.Describe(s.Name, s.Age)).
+			Do("ask another controller until this one has caught up"))
 	}
 	for _, m := range s.Members {
 		out = append(out, n.memberProblems(m)...)

@@ -100,12 +100,19 @@ func hearsLeader(a *clusterv1.PingResponse) bool {
 func (n *Node) judgeRegions() []region.Region {
 	var all []region.Controller
 	var told []*clusterv1.RegionView
-	refused := n.leaderDiskRefuses()
+	leader, refused := n.Leader(), n.leaderDiskRefuses()
+	if n.isLeaderReplaced() {
+		leader = ""
+	}
+
 	for _, m := range n.dir.trusted() {
-		c := region.Controller{Name: m.Name, Region: m.Region, Leader: m.Name == n.Leader(), LeaderRTT: -1}
+		c := region.Controller{Name: m.Name, Region: m.Region, Leader: m.Name == leader, LeaderRTT: -1}
 		if a := n.answerOf(m); a != nil {
 			d := a.GetDuties()
 			c.Answers, c.Writes = true, hearsLeader(a) && !refused
+			if m.ID == n.cfg.NodeID && leader == "" {
+				c.Writes = false
+			}
 			c.Issues = d.GetIssues() || d == nil // earlier releases report no duties
 			if d != nil && d.LeaderRttUs >= 0 {
 				c.LeaderRTT = time.Duration(d.LeaderRttUs) * time.Microsecond

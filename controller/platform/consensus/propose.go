@@ -300,12 +300,12 @@ func (n *Node) noQuorum() *fault.Error {
 			Do("it may be overloaded, or a disk slow: try again in a few seconds; if it stays, see `csm status` and the logs of csm-controller")
 	}
 	if len(gone) == 0 {
-		return fault.New(fault.Unavailable, "no-quorum", "the controllers have no leader; %s reaches all %d voters",
+		return fault.New(fault.Unavailable, "no-quorum", "%s knows no leader, although it reaches all %d voters",
 			n.cfg.Name, len(voters)).
 			Do("they are electing one: try again in a few seconds; if it stays, see `csm status` and the logs of csm-controller")
 	}
 	return fault.New(fault.Unavailable, "no-quorum",
-		"the controllers have no leader: %s reaches %d of %d voters, %d are needed; not reached: %s",
+		"%s reaches no quorum: it reaches %d of %d voters, %d are needed; not reached: %s",
 		n.cfg.Name, len(voters)-len(gone), len(voters), need, strings.Join(gone, ", ")).
 		Do("start csm-controller on %s (any %d of them), or check the network on port 9642", strings.Join(start, ", "),
 			max(need-(len(voters)-len(gone)), 1))

@@ -11,7 +11,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-const tickEvery = 500 * time.Millisecond
+const (
+	tickEvery = 500 * time.Millisecond
+	// maxTickGap is the silence after which a follower asks for new ticks, because a tick does not say when it was sent.
+	maxTickGap = 4 * tickEvery
+)
 
 // verifier shares one raft leadership check among all waiting callers. A caller that arrives during a round waits for
 // the next one, because a check that began before a read proves nothing for it.
@@ -165,14 +169,15 @@ func (t *ticks) age(applied uint64, now time.Time) time.Duration {
 	return max(now.Sub(t.reached), 0)
 }
 
-// Age implements Quorum. It is 0 on the leader. On a follower it is the time since the leader sent the newest tick
-// whose index is applied here.
+// Age implements Quorum. It is 0 on a leader that a majority has just confirmed. On a follower it is the time since the
+// leader sent the newest tick whose index is applied here.
 func (n *Node) Age() time.Duration {
 	now := time.Now()
 	if n.raft != nil && n.IsLeader() && n.leaders.ready.Load() == n.raft.CurrentTerm() {
-		n.ticks.add(n.store.Applied(), now) // if it loses leadership, its age counts from now
-		n.ticks.age(n.store.Applied(), now)
-		return 0
+		n.ticks.add(n.store.Applied(), n.leadConfirmedAt(now)) // if it loses leadership, its age counts from then
+		if n.ticks.age(n.store.Applied(), now) < leaderIsCurrentFor {
+			return 0
+		}
 	}
 	return n.ticks.age(n.store.Applied(), now)
 }
@@ -224,11 +229,15 @@ func (n *Node) listen(ctx context.Context, cc *grpc.ClientConn) {
 		return
 	}
 	var term uint64
-	for {
+	for received := time.Now(); ; received = time.Now() {
 		t, err := stream.Recv()
 		if err != nil || t.GetTerm() < term || n.IsLeader() {
 			return
 		}
+		if time.Since(received) > maxTickGap { // it may have waited in a buffer, as while this process was paused
+			return
+		}
+
 		term = t.GetTerm()
 		n.ticks.add(t.GetApplied(), time.Now().Add(-n.contacts.rtt(n.leaderID())))
 	}

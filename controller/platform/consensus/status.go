@@ -25,8 +25,10 @@ type Status struct {
 	Applied uint64
 	// Age is how long ago the leader was at that index, or AgeUnknown before the first tick.
 	Age time.Duration
-	// Quorum means that there is a leader and a majority of voters is reachable.
+	// Quorum means that this controller knows a leader and reaches a majority of voters. Without it, the others may
+	// still have a quorum.
 	Quorum  bool
+	Writes  Writes
 	Members []MemberStatus
 	// Problems describes each problem and its remedy.
 	Problems []string
@@ -93,6 +95,10 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 	n.pingAll(ctx)
 	me := n.self()
 	s := Status{ClusterID: n.cfg.ClusterID, Name: n.cfg.Name, Leader: n.Leader(), Term: me.Term, Applied: me.Applied, Age: n.Age()}
+	if n.isLeaderReplaced() {
+		s.Leader = ""
+	}
+
 	suffrage := map[string]raft.ServerSuffrage{}
 	conf := n.raft.GetConfiguration()
 	if err := conf.Error(); err != nil {
@@ -152,6 +158,7 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 		}
 	}
 	s.Quorum = s.Leader != "" && answer >= voters/2+1
+	s.Writes = n.judgeWrites(s)
 	s.Conditions = n.problems(ctx, s)
 	for _, c := range s.Conditions {
 		s.Problems = append(s.Problems, strings.TrimSuffix(c.Message+": "+c.Remedy, ": "))

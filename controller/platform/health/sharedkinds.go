@@ -11,5 +11,5 @@ var (
 		Alerting: AdvanceNotice, Doc: "A CA expires and has no successor. The severity rises as the date nears."})
 	NoQuorum = Define(Kind{Type: "no-quorum", Scope: System, Severity: Error,
 		Check: CheckQuorum, Runbook: "no-quorum", Alerting: WithoutLeader,
-		Doc: "The controllers have no quorum, so they issue and change nothing."})
+		Doc: "A controller reaches no quorum, so it issues and changes nothing. The others may still have one."})
 )

@@ -287,8 +287,8 @@ func withoutQuorum(o operator) {
 	o.t.Helper()
 	o.p.Controllers[1].Kill()
 	o.p.Controllers[2].Kill()
-	first := o.expect("csm doctor", 10, "the controllers have no quorum", "runbooks/no-quorum.md")
-	if !strings.HasPrefix(first, "critical system: the controllers have no quorum") {
+	first := o.expect("csm doctor", 10, "reaches no quorum", "runbooks/no-quorum.md")
+	if line, _, _ := strings.Cut(first, "\n"); !strings.Contains(line, "reaches no quorum") {
 		o.t.Errorf("the worst does not come first: %s", first)
 	}
 	o.expect("csm check quorum controllers", 2, "CSM CRITICAL")

@@ -424,7 +424,7 @@ func TestTheDoctorNamesTheNextCommand(t *testing.T) {
 		strings.Fields(u.ok(u.run("system", "freeze", "--reason", "x", "--dry-run")).err)[1][:16]))
 	u.w.Quorum.Lose()
 	r := u.exits(10, u.run("doctor"))
-	if !strings.HasPrefix(r.out, "critical system: the controllers have no quorum") ||
+	if !strings.HasPrefix(r.out, "critical system: csm1 reaches no quorum") ||
 		!strings.Contains(r.out, "next: csm system unfreeze") ||
 		!strings.Contains(r.out, "not-ready") && !strings.Contains(r.out, "leader: ") {
 		t.Errorf("%s", r.out)

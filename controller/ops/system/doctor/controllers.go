@@ -12,8 +12,10 @@ func noQuorum(f Facts, _ Limits) []Finding {
 	if f.Status.Quorum {
 		return nil
 	}
-	c := health.NoQuorum.On("system", "the controllers have no quorum: they issue and change nothing. Nodes keep their certificates").
-		Run("csm system controllers   # then start csm-controller on those that are not reachable")
+
+	c := health.NoQuorum.On("system", "%s reaches no quorum, so it issues and changes nothing. "+
+		"Whether other controllers have one is unknown. Nodes keep their certificates", f.Status.Controller).
+		Run("csm system controllers   # then start csm-controller on those that are not reachable, or repair the network")
 	return []Finding{findingOf(c, "system")}
 }
 

@@ -49,7 +49,7 @@ type Controller struct {
 	Address        string            `json:"address"`
 	Voter          bool              `json:"voter"`
 	Leader         bool              `json:"leader"`
-	Reachable      bool              `json:"reachable"`
+	Reachable      bool              `json:"reachable" doc:"from the responding controller"`
 	Applied        uint64            `json:"applied"`
 	Lag            uint64            `json:"lag" doc:"entries behind the leader"`
 	Version        string            `json:"version,omitempty"`
@@ -66,12 +66,13 @@ type Status struct {
 	ClusterID   string   `json:"clusterId"`
 	TrustDomain string   `json:"trustDomain"`
 	Controller  string   `json:"controller" doc:"the responding controller"`
-	Leader      string   `json:"leader,omitempty"`
+	Leader      string   `json:"leader,omitempty" doc:"absent if the responding controller knows none"`
 	Term        uint64   `json:"term"`
 	Applied     uint64   `json:"applied"`
 	AgeMs       float64  `json:"ageMs" doc:"age of the state of the controller that answers; negative when unknown"`
-	Quorum      bool     `json:"quorum"`
-	State       string   `json:"state" enum:"healthy,degraded,no-quorum,frozen"`
+	Quorum      bool     `json:"quorum" doc:"the responding controller knows a leader and reaches a majority; if not, the others may still have a quorum"`
+	Writes      string   `json:"writes,omitempty" enum:"possible,impossible,unknown" doc:"whether the system takes writes. possible: a majority follows a leader that has just answered; impossible: that leader's disk refuses them; unknown: the responding controller reaches no such leader"`
+	State       string   `json:"state" enum:"healthy,degraded,no-quorum,frozen" doc:"no-quorum describes only the responding controller"`
 	Problems    []string `json:"problems" doc:"problems of controllers, each with its remedy"`
 	// Conditions and Nodes also make the state degraded.
 	Conditions  []health.Condition `json:"conditions" doc:"what is wrong with the system apart from its controllers"`

@@ -18,6 +18,7 @@ import (
 	wire "github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/staleness"
 	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -89,7 +90,8 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Di
 		return nil, err
 	}
 	diagnosed, _ := s.slowConditions(ctx, status.control.Members, status.Conditions)
-	current := status.Quorum && !in.SkipNodes && !anyCheckFailed(slices.Concat(diagnosed, status.Conditions))
+	outdated := !status.Quorum || staleness.IsOld(status.control.Age)
+	current := !outdated && !in.SkipNodes && !anyCheckFailed(slices.Concat(diagnosed, status.Conditions))
 	diagnosed = slices.DeleteFunc(diagnosed, func(c health.Condition) bool { return !reach.Covers(c.Resource) || !in.asksFor(c) })
 
 	var clusters []summary.Facts
@@ -109,7 +111,7 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Di
 	facts := doctor.Facts{Now: now, Status: statusFacts(visible), Problems: visible.typedProblems(now), Nodes: nodes,
 		Diagnosed: conditionFacts(diagnosed)}
 
-	d := Diagnosis{Diagnosis: doctor.Diagnose(facts, limits)}
+	d := Diagnosis{Diagnosis: doctor.Diagnose(facts, limits), Outdated: outdated}
 	if in.Summary {
 		if err := s.summarise(ctx, in, clusters, &d); err != nil {
 			return nil, err
@@ -181,7 +183,7 @@ func freezeFacts(z freeze.Freeze) wire.Freeze {
 
 // statusFacts copies the fields that the doctor reads.
 func statusFacts(s Status) wire.Status {
-	out := wire.Status{Quorum: s.Quorum, Problems: s.Problems, Conditions: conditionFacts(s.Conditions)}
+	out := wire.Status{Controller: s.Controller, Quorum: s.Quorum, Problems: s.Problems, Conditions: conditionFacts(s.Conditions)}
 	for _, z := range s.Freezes {
 		out.Freezes = append(out.Freezes, freezeFacts(z))
 	}

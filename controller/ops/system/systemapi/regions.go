@@ -22,7 +22,7 @@ import (
 // Region is what the controllers of a region can do together, as the responding controller sees it.
 type Region struct {
 	Name  string `json:"name"`
-	State string `json:"state" enum:"issuing,writing,read-only,unreachable" doc:"issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader that can write; unreachable: none of its controllers is reachable"`
+	State string `json:"state" enum:"issuing,writing,read-only,unreachable" doc:"issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader that can write; unreachable: the responding controller reaches none of its controllers, which may still work"`
 	// Since survives restarts and changes of leader, because the controllers exchange it.
 	Since       time.Time          `json:"stateTime" doc:"when it entered this state"`
 	Controllers int                `json:"controllers"`
@@ -93,7 +93,7 @@ func addRegionConditions(all []Region) {
 			name := resource.Last(r.Name)
 			switch a {
 			case region.None:
-				c = regionUnreachable.On(r.Name, "no controller of region %s answers", name).
+				c = regionUnreachable.On(r.Name, "this controller reaches no controller of region %s", name).
 					Do("start csm-controller there, or repair the network on port 9642")
 			case region.Read:
 				c = regionReadOnly.On(r.Name, "region %s takes no writes: its controllers reach no leader", name).
@@ -129,6 +129,10 @@ func regionConditions(all []Region, members []consensus.MemberStatus) (out []hea
 	if len(all) < 2 || len(critical) == 0 {
 		return out
 	}
+	if 2*answering(voters) <= len(voters) { // this controller may be the one that is cut off
+		return out
+	}
+
 	c := votersCritical.On("system", "the loss of region %s would stop writes: too many of the %d voters are there",
 		strings.Join(critical, " or "), len(voters)).Fix("add a controller in a third region: {}", "csm system join-command")
 	if n := answering(voters); n < len(voters) {

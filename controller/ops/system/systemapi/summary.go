@@ -22,6 +22,7 @@ import (
 // Diagnosis is the doctor's result. With the parameter summary, it also has the status of each cluster and the waits.
 type Diagnosis struct {
 	doctor.Diagnosis
+	Outdated bool                     `json:"outdated,omitempty" doc:"the responding controller reaches no quorum or is behind, so the counts and findings may have changed"`
 	Clusters []summary.ClusterSummary `json:"clusters,omitempty"`
 	Waits    []doctor.Finding         `json:"waits,omitempty" doc:"the findings that wait for a person, one for each kind and cluster or other resource"`
 }

@@ -90,7 +90,7 @@ func (s *api) status(ctx context.Context) (Status, error) {
 	}
 	out := Status{Name: "system", ClusterID: st.ClusterID, TrustDomain: s.TrustDomain, Controller: st.Name,
 		Leader: st.Leader, Term: st.Term,
-		Applied: st.Applied, AgeMs: -1, Quorum: st.Quorum, Problems: append([]string{}, st.Problems...),
+		Applied: st.Applied, AgeMs: -1, Quorum: st.Quorum, Writes: string(st.Writes), Problems: append([]string{}, st.Problems...),
 		Controllers: []Controller{},
 		Freezes:     append([]freeze.Freeze{}, freezes...), Pin: s.Pin(ctx), control: st, isTrial: s.Env.IsTrial}
 	out.FIPS, out.FIPSModule = cli.FIPS()

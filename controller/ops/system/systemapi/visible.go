@@ -19,7 +19,7 @@ func (s Status) within(reach rest.Reach) Status {
 	}
 	out := Status{Name: s.Name, ClusterID: s.ClusterID, TrustDomain: s.TrustDomain, Controller: s.Controller,
 		Leader: s.Leader,
-		Term:   s.Term, Applied: s.Applied, AgeMs: s.AgeMs, Quorum: s.Quorum, Pin: s.Pin, FIPS: s.FIPS,
+		Term:   s.Term, Applied: s.Applied, AgeMs: s.AgeMs, Quorum: s.Quorum, Writes: s.Writes, Pin: s.Pin, FIPS: s.FIPS,
 		FIPSModule: s.FIPSModule, isTrial: s.isTrial,
 		Problems: []string{}, Regions: []Region{}, Controllers: []Controller{}}
 	out.Conditions = slices.DeleteFunc(s.Conditions, func(c health.Condition) bool { return !reach.Covers(c.Resource) })

@@ -144,6 +144,9 @@ func nagios(e examination, l doctor.Limits, names []string) (int, string) {
 	if code == nagiosOK && slices.ContainsFunc(findings, isSafetyUnknown) {
 		return nagiosUnknown, "CSM UNKNOWN - " + oneLine(findingText(findings[0]))
 	}
+	if err := e.outdated(); code == nagiosOK && err != nil {
+		code, text = nagiosUnknown, err.Error()
+	}
 	if code == nagiosOK && len(e.missing) > 0 {
 		code, text = nagiosUnknown, e.missing[0].Error()
 	}
@@ -209,7 +212,11 @@ func perfdata(e examination, l doctor.Limits, names []string) string {
 		}
 	}
 	if has("agents") {
-		add("agents=%d;;;0;%d", e.diagnosis.ConnectedNodes, e.diagnosis.Nodes)
+		connected := fmt.Sprint(e.diagnosis.ConnectedNodes)
+		if e.outdated() != nil {
+			connected = "U" // the guidelines' value for unknown
+		}
+		add("agents=%s;;;0;%d", connected, e.diagnosis.Nodes)
 	}
 	if has("freeze") {
 		add("freezes=%d;;;0", len(e.status.Freezes))

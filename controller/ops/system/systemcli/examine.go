@@ -2,6 +2,7 @@ package systemcli
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
+	"github.com/cassandra-security-manager/csm/controller/platform/panics"
+	"github.com/cassandra-security-manager/csm/controller/platform/staleness"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -48,9 +51,14 @@ func examine(s *cli.Session, l doctor.Limits) (examination, error) {
 			return e, err
 		}
 	}
-	for _, u := range s.Client.Servers {
-		e.servers = append(e.servers, serverProbe{u.Host, s.Ready(u)})
+
+	e.servers = make([]serverProbe, len(s.Client.Servers))
+	var probes panics.WaitGroup
+	for i, u := range s.Client.Servers {
+		probes.Go(func() { e.servers[i] = serverProbe{u.Host, s.Ready(u)} })
 	}
+	probes.Wait()
+
 	status, _, statusErr := cli.Get(s, op.GetSystem())
 	if statusErr != nil && !fault.Is(statusErr, fault.Refused) { // a tenant's user may still get a diagnosis
 		e.err = statusErr
@@ -89,6 +97,19 @@ func (e *examination) diagnoseLocally(s *cli.Session, cluster string, l doctor.L
 		Message: e.status.Controller + " runs an older release, so HSMs, Vault, issuers, policies and templates were " +
 			"not checked",
 		Next: "csm key hsm list; csm key vault status; csm ca list   # or finish the upgrade: csm system plan-upgrade"})
+}
+
+// outdated returns an error if the controller cannot know of new problems.
+func (e examination) outdated() error {
+	switch {
+	case e.status == nil:
+		return nil
+	case !e.status.Quorum:
+		return fmt.Errorf("%s reaches no quorum, so it may not know of a problem", e.status.Controller)
+	case e.status.AgeMs < 0 || staleness.IsOld(time.Duration(e.status.AgeMs)*time.Millisecond):
+		return fmt.Errorf("%s is behind, so it may not know of a problem", e.status.Controller)
+	}
+	return nil
 }
 
 // findings returns the controller's findings together with the client's, worst first.

@@ -79,7 +79,10 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 			p.Add("problem", "a cluster above needs attention; `csm doctor` says what to do")
 		}
 	}
-	p.Add("leader", "%s", cli.Pick(st.Leader, "none"))
+	p.Add("leader", "%s", cli.Pick(st.Leader, "unknown"))
+	if st.Writes != "" { // a controller of an earlier release does not say
+		p.Add("writes", "%s", st.Writes)
+	}
 	for _, f := range st.Freezes {
 		p.Add("frozen", "%s", s.FreezeText(f))
 	}
@@ -107,6 +110,8 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	p.Add("applied", "%d in term %d", st.Applied, st.Term)
 	if st.AgeMs >= 0 {
 		p.Add("age of state", "%s", ui.Span(time.Duration(st.AgeMs*float64(time.Millisecond))))
+	} else {
+		p.Add("age of state", "unknown")
 	}
 	p.Add("system CA pin", "%s", st.CAPin)
 	p.Add("FIPS 140-3", "%s", ui.FIPSText(st.Fips140, st.Fips140Module))
@@ -115,7 +120,7 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	}
 	if len(st.Regions) > 0 { // a controller of an earlier release reports none
 		fmt.Fprintln(s.Out)
-		if err := s.Print(ui.View{Table: regionTable(s, st.Regions)}); err != nil {
+		if err := s.Print(ui.View{Table: regionTable(s, st)}); err != nil {
 			return err
 		}
 	}
@@ -123,7 +128,7 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 		return nil
 	}
 	fmt.Fprintln(s.Out)
-	return s.Print(ui.View{Table: controllerTable(st.Controllers)})
+	return s.Print(controllersView(st.Controllers))
 }
 
 // systemStateText never says "healthy" above an error, or while no region can write. Advice, such as work that a restore
@@ -134,6 +139,9 @@ func systemStateText(st api.Status) string {
 	isReadOnly := len(st.Regions) > 0 && !slices.ContainsFunc(st.Regions, func(r api.Region) bool { return r.State != "read-only" })
 	if st.State == "healthy" && (hasError || isReadOnly) {
 		return "running, but needs attention"
+	}
+	if st.State == "no-quorum" {
+		return "unknown: " + st.Controller + " reaches no quorum"
 	}
 	return st.State
 }
@@ -176,11 +184,11 @@ func printClusters(s *cli.Session, st api.Status) ([]api.ClusterSummary, error) 
 	return clusters, err
 }
 
-func regionTable(s *cli.Session, rs []api.Region) *ui.Table {
+func regionTable(s *cli.Session, st api.Status) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "REGION"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"},
 		{Name: "CONTROLLERS", Right: true}, {Name: "VOTERS", Right: true}, {Name: "AGENTS", Right: true},
 		{Name: "TO LEADER", Right: true}}}
-	for _, r := range rs {
+	for _, r := range st.Regions {
 		rtt := "-"
 		switch {
 		case r.Leader != "":
@@ -188,8 +196,13 @@ func regionTable(s *cli.Session, rs []api.Region) *ui.Table {
 		case r.LeaderRttMs >= 0:
 			rtt = fmt.Sprintf("%.0fms", r.LeaderRttMs)
 		}
+
+		agents := fmt.Sprint(r.Agents)
+		if !st.Quorum {
+			agents = "unknown"
+		}
 		t.Add(resource.Last(r.Name), r.State, s.Ago(r.StateTime), fmt.Sprintf("%d/%d", r.Answering, r.Controllers),
-			fmt.Sprint(r.Voters), fmt.Sprint(r.Agents), rtt)
+			fmt.Sprint(r.Voters), agents, rtt)
 	}
 	return t
 }
@@ -215,20 +228,33 @@ func offset(ms float64) string {
 	return sign + time.Duration(math.Abs(ms)*float64(time.Millisecond)).Round(time.Second).String()
 }
 
+// controllersView says whose view it is, if that controller cannot speak for the others.
+func controllersView(cs []api.Controller) ui.View {
+	view := ui.View{Table: controllerTable(cs)}
+	if !slices.ContainsFunc(cs, func(c api.Controller) bool { return c.Leader }) {
+		view.Note = "The controller that answers knows no leader. Those that it cannot reach may still work, and may have one."
+	}
+	return view
+}
+
 func controllerTable(cs []api.Controller) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "REGION"},
 		{Name: "ZONE", Wide: true}, {Name: "REACHABLE", Style: cli.StateStyle},
 		{Name: "LAG", Right: true}, {Name: "CLOCK", Right: true}, {Name: "DISK FREE", Right: true}, {Name: "VERSION"},
 		{Name: "ADDRESS"}, {Name: "KEY", Wide: true}}}
+	knowsLeader := slices.ContainsFunc(cs, func(c api.Controller) bool { return c.Leader })
 	for _, c := range cs {
-		clock, disk := "", ""
+		lag, clock, disk := "", "", ""
+		if knowsLeader {
+			lag = fmt.Sprint(c.Lag)
+		}
 		if c.Reachable {
 			clock = offset(c.ClockOffsetMs)
 			if c.DiskFree > 0 {
 				disk = fmt.Sprintf("%.0f%%", c.DiskFree*100)
 			}
 		}
-		t.Add(resource.Last(c.Name), c.State, c.Region, c.Zone, cli.YesNo(c.Reachable), fmt.Sprint(c.Lag), clock, disk,
+		t.Add(resource.Last(c.Name), c.State, c.Region, c.Zone, cli.YesNo(c.Reachable), lag, clock, disk,
 			c.Version, c.Address, c.KeyFingerprint)
 	}
 	return t

@@ -18,7 +18,7 @@ func TestTheStatusIsNotHealthyAboveAnError(t *testing.T) {
 		{api.Status{State: "healthy", Conditions: held}, "running, but needs attention"},
 		{api.Status{State: "healthy", Nodes: []api.Trouble{{Severity: health.Error}}}, "running, but needs attention"},
 		{api.Status{State: "healthy", Regions: []api.Region{{State: "read-only"}}}, "running, but needs attention"},
-		{api.Status{State: "no-quorum", Conditions: held}, "no-quorum"},
+		{api.Status{State: "no-quorum", Controller: "csm2", Conditions: held}, "unknown: csm2 reaches no quorum"},
 	} {
 		if got := systemStateText(c.status); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)

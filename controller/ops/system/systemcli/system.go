@@ -32,7 +32,7 @@ func systemControllers(a *cli.App) *cobra.Command {
 		Example: "  csm system controllers -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintItems(s, op.ListControllers(), 0, func(_ *cli.Session, all []api.Controller) ui.View {
-			return ui.View{Table: controllerTable(all)}
+			return controllersView(all)
 		})
 	})
 }
