@@ -2,9 +2,7 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"crypto/rand"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -16,15 +14,19 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/staleness"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // maxAnswer limits the size of a response, in bytes.
 const maxAnswer = 64 << 20
+
+const dialTimeout = 5 * time.Second
 
 // client calls controllers over REST, and fails over to the next one if one is unreachable.
 type client struct {
@@ -36,12 +38,18 @@ type client struct {
 	Reason string
 	// warned holds the warnings that were shown, because one command may send many requests.
 	warned sync.Map
+	// toldOld is set while the user has been warned of old answers.
+	toldOld atomic.Bool
+	// probeEvery and probeWithin replace the constants of these names, unless they are zero.
+	probeEvery, probeWithin time.Duration
 
 	mu   sync.Mutex
 	http *http.Client
 	// first is the index of the server to try first, normally the last one that answered. by is that controller's name.
 	first int
 	by    string
+	// searched is when the client last looked for a controller with a current state.
+	searched time.Time
 }
 
 // answeredBy names the controller that answered last.
@@ -49,6 +57,13 @@ func (c *client) answeredBy() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.by
+}
+
+// noteAnswer makes the server that has answered the first one to try.
+func (c *client) noteAnswer(server int, a *answer) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.first, c.by = server, a.controller()
 }
 
 // prefer makes server the first one to try.
@@ -108,7 +123,7 @@ func (c *client) dial() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	direct := &http.Transport{TLSClientConfig: t, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 4,
-		DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext, TLSHandshakeTimeout: 10 * time.Second,
+		DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSHandshakeTimeout: 10 * time.Second,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: 20 * time.Second}} // tells a controller that hangs from one that works slowly
 	c.http = &http.Client{Transport: newProxyFallback(direct, http.ProxyFromEnvironment)}
 }
@@ -136,6 +151,12 @@ type answer struct {
 	stream io.ReadCloser
 }
 
+// controller names the controller that has answered.
+func (a *answer) controller() string { return Pick(a.header.Get("CSM-Controller"), "the controller") }
+
+// age is that of the state behind the answer.
+func (a *answer) age() time.Duration { return staleness.Parse(a.header.Get(staleness.Header)) }
+
 // do sends a request. It also refreshes the session or renews the client certificate when that is due.
 func (c *client) do(ctx context.Context, q call) (*answer, error) {
 	if c.bearer != nil {
@@ -153,65 +174,6 @@ func (c *client) do(ctx context.Context, q call) (*answer, error) {
 	return a, err
 }
 
-// send tries the controllers in order until one is reachable and has a quorum. A request that may have arrived is safe
-// to retry elsewhere only if it is read-only or has an Idempotency-Key, so send adds one to every POST.
-func (c *client) send(ctx context.Context, q call) (*answer, error) {
-	var payload []byte
-	if q.Body != nil {
-		var err error
-		if raw, ok := q.Body.(json.RawMessage); ok {
-			payload = raw
-		} else if payload, err = json.Marshal(q.Body); err != nil {
-			return nil, fault.Wrap(err, fault.Internal, "request", "encode the request")
-		}
-	}
-	if q.Header == nil {
-		q.Header = http.Header{}
-	}
-	if q.Method == http.MethodPost && q.Header.Get("Idempotency-Key") == "" {
-		q.Header.Set("Idempotency-Key", rand.Text())
-	}
-
-	// made tells that the change was made. No later error may hide that.
-	var last, made error
-	for n, i := range c.order() {
-		server := c.Servers[i]
-		a, err := c.ask(ctx, server, q, payload)
-		if err == nil {
-			c.prefer(i)
-			return a, nil
-		}
-
-		f := fault.From(err)
-		switch {
-		case f.Code == fault.Unavailable:
-		case f.Reason == "no-such-path": // during an upgrade, another controller may know it
-		case f.Reason == "behind": // as in the first seconds after a restart
-			made = f.Do("before you repeat the command, look at its result with --consistent")
-			if q.Header.Get("Idempotency-Key") == "" {
-				return nil, made
-			}
-		case f.Reason == "token-shown": // the controller's advice is for those who choose the key
-			return nil, f.Do("revoke that token, and repeat the command")
-		default:
-			return nil, cmp.Or(made, err)
-		}
-
-		if ctx.Err() != nil {
-			c.prefer(i + 1) // this one may be hanging, so start the next request elsewhere
-			return nil, cmp.Or(made, timedOut(ctx, err))
-		}
-		// Prefer an error from a controller over "unreachable".
-		if last == nil || f.Reason != "unreachable" {
-			last = err
-		}
-		if n+1 < len(c.Servers) {
-			c.g.Detail("%s: %s; asking the next controller", server.Host, f.Message)
-		}
-	}
-	return nil, cmp.Or(made, last)
-}
-
 func timedOut(ctx context.Context, err error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return fmt.Errorf("interrupted: %w", ctx.Err())
@@ -224,7 +186,7 @@ func timedOut(ctx context.Context, err error) error {
 	return late.Do("ask again with a longer --timeout; `csm status` shows whether there is a quorum")
 }
 
-// ask sends a request to one controller, without failover.
+// ask sends a request to one controller, without failover. A refusal comes with an answer that has only the header.
 func (c *client) ask(ctx context.Context, server *url.URL, q call, payload []byte) (*answer, error) {
 	u := *server
 	path, query, _ := strings.Cut(q.Path, "?")
@@ -276,11 +238,8 @@ func (c *client) ask(ctx context.Context, server *url.URL, q call, payload []byt
 		}
 	}
 	if resp.StatusCode >= 300 {
-		return nil, markPending(problem(resp, b), resp.Header)
+		return &answer{header: resp.Header}, markPending(problem(resp, b), resp.Header)
 	}
-	c.mu.Lock()
-	c.by = resp.Header.Get("CSM-Controller")
-	c.mu.Unlock()
 	return &answer{Body: b, header: resp.Header}, nil
 }
 

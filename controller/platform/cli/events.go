@@ -24,6 +24,7 @@ type event struct {
 	Type     string          `json:"type"`
 	Revision uint64          `json:"revision"`
 	Object   json.RawMessage `json:"object,omitempty"`
+	Age      string          `json:"age,omitempty"`
 	raw      json.RawMessage
 }
 
@@ -43,6 +44,9 @@ func (s *Session) watchFrom(ctx context.Context, collection string, since uint64
 			if e.Revision > since {
 				since = e.Revision
 			}
+			if e.Age != "" { // the next request reports the age, or finds a current controller
+				return errOldStream
+			}
 			return see(e)
 		})
 		a.stream.Close()
@@ -52,8 +56,7 @@ func (s *Session) watchFrom(ctx context.Context, collection string, since uint64
 		case ctx.Err() != nil:
 			return timedOut(ctx, cmp.Or(err, ctx.Err()))
 		case err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
-			var f *fault.Error
-			if errors.As(err, &f) && f.Reason != "token-expired" { // the next request refreshes the session
+			if endsWatch(err) {
 				return err
 			}
 		}
@@ -63,6 +66,17 @@ func (s *Session) watchFrom(ctx context.Context, collection string, since uint64
 		case <-time.After(500 * time.Millisecond):
 		}
 	}
+}
+
+var errOldStream = errors.New("the controller's state is old")
+
+// endsWatch is false for an error that a new request can cure, by refreshing the session or asking another controller.
+func endsWatch(err error) bool {
+	f, ok := errors.AsType[*fault.Error](err)
+	if !ok {
+		return false
+	}
+	return f.Reason != "token-expired" && f.Reason != "state-too-old"
 }
 
 // Watch calls see with each changed item of a list after the revision since, until see returns an error. It also calls

@@ -93,8 +93,7 @@ func sendPlain[R any](ctx context.Context, c *client, r op.Request[R]) (R, json.
 func (s *Session) Ready(server *url.URL) error {
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
-	_, err := s.Client.ask(ctx, server, call{Method: http.MethodGet, Path: "/readyz", Header: http.Header{}}, nil)
-	return err
+	return s.Client.probe(ctx, server, "/readyz")
 }
 
 func callOf(c op.Call) call {
