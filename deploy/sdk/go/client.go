@@ -73,7 +73,8 @@ func New(config Config) (*Client, error) {
 		Timeout:       cmp.Or(config.Timeout, 35*time.Second),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{TLSClientConfig: tlsConfig, Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext,
-			TLSHandshakeTimeout: dialer.Timeout, MaxIdleConnsPerHost: 16, IdleConnTimeout: time.Minute},
+			TLSHandshakeTimeout: dialer.Timeout, MaxIdleConnsPerHost: 16, IdleConnTimeout: time.Minute,
+			ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingWithin}},
 	}}
 	c.Methods = c.Call
 	if config.Username != "" {

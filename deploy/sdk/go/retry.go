@@ -27,6 +27,9 @@ const (
 	// maxRetryAfter keeps a call from waiting for a quota that is reset tomorrow.
 	maxRetryAfter = 30 * time.Second
 	maxResponse   = 256 << 20
+	// HTTP/2 pings tell a controller that hangs from a request that takes long, whatever Config.Timeout allows.
+	pingAfter  = 2 * time.Second
+	pingWithin = 8 * time.Second
 )
 
 var (

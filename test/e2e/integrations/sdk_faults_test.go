@@ -69,18 +69,29 @@ func (p *sdkProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, strings.ReplaceAll(body, `"state":"active"`, `"state":"geprüft","later":{"field":[1]}`))
 }
 
-// survivesARudeProxy logs in with a password, trusts a CA file, and renews a certificate that is due.
-func (u *sdkUser) survivesARudeProxy() {
+// forwarder passes requests to the controller, without a client certificate.
+func (u *sdkUser) forwarder() http.Handler {
 	transport := u.plane.API.Client.Transport.(*http.Transport).Clone()
 	transport.TLSClientConfig.Certificates = nil
-	defer transport.CloseIdleConnections()
+	u.t.Cleanup(transport.CloseIdleConnections)
+
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "https", Host: u.plane.Controllers[0].Address(9640)})
 	forward.Transport = transport
-	proxy := &sdkProxy{controller: forward, seen: map[string]int{}}
+	return forward
+}
+
+func (u *sdkUser) caFileOf(server *httptest.Server) string {
+	file := filepath.Join(u.t.TempDir(), "proxy.pem")
+	sdkMust(u.t, os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
+	return file
+}
+
+// survivesARudeProxy logs in with a password, trusts a CA file, and renews a certificate that is due.
+func (u *sdkUser) survivesARudeProxy() {
+	proxy := &sdkProxy{controller: u.forwarder(), seen: map[string]int{}}
 	server := httptest.NewTLSServer(proxy)
 	defer server.Close()
-	caFile := filepath.Join(u.t.TempDir(), "proxy.pem")
-	sdkMust(u.t, os.WriteFile(caFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
+	caFile := u.caFileOf(server)
 
 	before := u.certificate()
 	out := u.run(true, []string{"CSM_SERVER=" + server.URL, "CSM_CA_FILE=" + caFile, "CSM_USERNAME=" + u.name, "CSM_PASSWORD=" + sdkPassword},

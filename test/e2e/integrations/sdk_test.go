@@ -71,6 +71,7 @@ func TestSDKExamples(t *testing.T) {
 			u.example = sdkBuilds[language](t, root, t.TempDir())
 			u.getsAndKeepsACertificate()
 			u.survivesARudeProxy()
+			u.goesOnToTheNextController()
 			u.renewsWhenTheIssuerRetires()
 			u.takesTurnsWithOtherRenewals()
 			u.keepsItsFileWhenRefused()

@@ -11,6 +11,8 @@ const maxAttempts = 7
 const firstDelayMs = 100
 // A call does not wait for a quota that is reset tomorrow.
 const maxRetryAfterMs = 30_000
+// Covers the TLS handshake, so that a host that drops packets does not cost a whole attempt.
+const connectTimeoutMs = 10_000
 
 export interface TransportOptions {
   servers: URL[]
@@ -59,16 +61,37 @@ export class Transport {
   }
 
   async #attempt(server: URL, request: Request, headers: Record<string, string>, body: Buffer): Promise<Response> {
-    const signal = AbortSignal.any([request.signal, AbortSignal.timeout(this.options.timeoutMs)])
-    this.#agent ??= new Agent({ ...(await this.options.trust(server, signal)), minVersion: 'TLSv1.3', keepAlive: true })
-    const { pathname, search } = new URL(request.url)
-    const response = await exchange(server, { method: request.method, path: pathname + search, headers, agent: this.#agent, signal }, body)
-    const content = await buffer(response)
+    const { response, content } = await within(this.options.timeoutMs, request.signal, async (signal) => {
+      const agent = await this.#agentFor(server, signal)
+      const { pathname, search } = new URL(request.url)
+      const response = await exchange(server, { method: request.method, path: pathname + search, headers, agent, signal }, body)
+      return { response, content: await buffer(response) }
+    })
+
     for (const warning of response.headersDistinct['csm-warning'] ?? []) this.options.onWarning(warning)
     return new Response(content.length > 0 ? new Uint8Array(content) : null, {
       status: response.statusCode,
       headers: Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]),
     })
+  }
+
+  async #agentFor(server: URL, signal: AbortSignal): Promise<Agent> {
+    if (this.#agent) return this.#agent
+
+    const trust = await within(connectTimeoutMs, signal, (signal) => this.options.trust(server, signal))
+    this.#agent ??= new Agent({ ...trust, minVersion: 'TLSv1.3', keepAlive: true })
+    return this.#agent
+  }
+}
+
+/** Limits the time of `work`. Node can collect an AbortSignal.timeout that only AbortSignal.any holds, and it then never fires. */
+async function within<T>(limitMs: number, outer: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const limit = new AbortController()
+  const timer = setTimeout(() => limit.abort(new DOMException(`no answer within ${limitMs} ms`, 'TimeoutError')), limitMs)
+  try {
+    return await work(AbortSignal.any([outer, limit.signal]))
+  } finally {
+    clearTimeout(timer)
   }
 }
 
@@ -76,6 +99,12 @@ export class Transport {
 function exchange(server: URL, options: RequestOptions, body: Buffer): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const request = httpsRequest(server, options, resolve)
+    request.on('socket', (socket) => {
+      if (request.reusedSocket || (socket as TLSSocket).authorized) return
+      const timer = setTimeout(() => request.destroy(new Error(`no connection to ${server.host} in time`)), connectTimeoutMs)
+      socket.once('secureConnect', () => clearTimeout(timer))
+      socket.once('close', () => clearTimeout(timer))
+    })
     request.on('error', (cause) => {
       const untrusted = (request.socket as TLSSocket | null)?.authorizationError
       reject(untrusted ? new UntrustedServerError(`the certificate of ${server.host} is not trusted: ${cause.message}`, { cause }) : cause)
