@@ -104,7 +104,9 @@ func (b *bearer) token(ctx context.Context, c *client, rejected string) (string,
 		return stored.Access, nil
 	}
 	err = b.refresh(ctx, c)
-	if fault.Is(err, fault.Unavailable) && stored.Access != rejected && c.g.Now().Before(stored.ExpireTime) {
+	isUnanswered := fault.Is(err, fault.Unavailable) || fault.Is(err, fault.Unknown)
+	isUsable := stored.Access != rejected && c.g.Now().Before(stored.ExpireTime)
+	if isUnanswered && isUsable {
 		err = nil // reads work without a quorum while the token lasts
 	}
 	if f := fault.From(err); fault.Is(err, fault.Unauthenticated) && b.context.Auth != (Auth{}) {

@@ -104,8 +104,12 @@ func (n *Node) judgeWrites(s Status) Writes {
 	switch {
 	case !isFollowed(s.Leader, voters):
 		return WritesUnknown
+	case n.excluded.Load() != nil:
+		return WritesUnknown
 	case n.leaderDiskRefuses():
 		return WritesImpossible
+	case n.clockWrong() != nil: // the leader may refuse to date writes
+		return WritesUnknown
 	}
 	return WritesPossible
 }

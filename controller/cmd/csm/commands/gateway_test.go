@@ -89,11 +89,17 @@ const nodesInExample = `rules:
 
 func TestAGatewayServesUntilItIsStopped(t *testing.T) {
 	t.Parallel()
-	u := newUser(t)
+	newUser(t).runsAGateway()
+}
+
+// runsAGateway starts a gateway, waits until it serves its certificate, and stops it.
+func (u user) runsAGateway(flags ...string) {
+	t := u.t
 	u.servingNode(u.w.Cluster("prod"), "n1", "dc1")
 	u.prints(0, "gateway create prod/main --host cql.example")
 	metadata, cql := u.freeAddress(), u.freeAddress()
 	run := u.words(strings.ReplaceAll("gateway run prod/main --metadata-port "+metadata+" --cql-port "+cql, "127.0.0.1:", ""))
+	run = append(run, flags...)
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	done := make(chan result, 1)
