@@ -1,3 +1,4 @@
+import { noteAge } from './age'
 import type { BodyOf, ChangePlan, IfBodyRequired, Operation, OperationId, QueryOf, ResultOf } from './operation'
 import { type Problem, problemOf, unreachable } from './problem'
 import { noteRestored } from './restored'
@@ -67,7 +68,11 @@ export async function download<Id extends OperationId>(operation: Operation<Id>,
 
 async function send<Id extends OperationId>(operation: Operation, name: string, options: CallOptions<Id>) {
   const timeout = operation.slow ? slowTimeout : usualTimeout
-  const request = () => fetchOnce(operation.method, urlOf(operation, name, options.query), options, timeout)
+  const request = async () => {
+    const response = await fetchOnce(operation.method, urlOf(operation, name, options.query), options, timeout)
+    noteAge(response.headers.get('CSM-Age'))
+    return response
+  }
   let response = await request()
   noteRestored(response)
   if (response.ok) return response

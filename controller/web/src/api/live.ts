@@ -1,5 +1,6 @@
 import { useDocumentVisibility } from '@mantine/hooks'
 import { useEffect, useState } from 'react'
+import { noteAge, onAgeChange } from './age'
 import { call, sessionChanges } from './client'
 import { whoami } from './generated/operations'
 import { Problem } from './problem'
@@ -10,6 +11,7 @@ import { type Connection, Stream } from './stream'
 export type { Connection }
 
 const refresher = new Refresher(queryClient)
+onAgeChange(() => refresher.addEverything())
 
 /** Renews the session's cookie if needed, because a browser does not say why a WebSocket was refused. */
 async function checkSession() {
@@ -33,6 +35,7 @@ export function useLiveUpdates(allowed: boolean): Connection {
       onChange: (name) => (isAboutAccess(name) ? refresher.addEverything() : refresher.add(name)),
       onGap: () => refresher.addEverything(),
       onConnection: setConnection,
+      onAge: noteAge,
     })
     return () => stream.stop()
   }, [visible, allowed])

@@ -6,7 +6,7 @@ afterEach(() => vi.useRealTimers())
 
 async function subscribe() {
   const sockets: WebSocket[] = []
-  const seen = { gaps: 0, states: [] as string[], reachable: true }
+  const seen = { gaps: 0, states: [] as string[], ages: [] as string[], reachable: true }
   const stream = new Stream({
     prepare: () => (seen.reachable ? Promise.resolve() : Promise.reject(new Error('unreachable'))),
     open: () => {
@@ -15,6 +15,7 @@ async function subscribe() {
       return socket
     },
     onChange() {},
+    onAge: (age) => seen.ages.push(age),
     onGap: () => seen.gaps++,
     onConnection: ({ state }) => seen.states.push(state),
   })
@@ -25,6 +26,13 @@ async function subscribe() {
   await send({ type: 'SUBSCRIBED' })
   return { stream, sockets, seen, send }
 }
+
+test('each bookmark reports the age of the state', async () => {
+  const { seen, send } = await subscribe()
+  await send({ type: 'BOOKMARK', age: '20.000' })
+  await send({ type: 'BOOKMARK' })
+  expect(seen.ages).toEqual(['20.000', '0'])
+})
 
 test('a stream that fell behind subscribes again and reports the gap, without showing an outage', async () => {
   const { sockets, seen, send } = await subscribe()

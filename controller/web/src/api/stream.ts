@@ -12,11 +12,14 @@ interface Options {
   /** Changes may have been missed. */
   onGap: () => void
   onConnection: (connection: Connection) => void
+  /** Receives the age of the controller's state, in the form of the header CSM-Age. */
+  onAge: (age: string) => void
 }
 
 interface Message {
   type: 'SUBSCRIBED' | 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR'
   object?: { name?: string }
+  age?: string
 }
 
 // The controller sends a bookmark every 15 s.
@@ -56,7 +59,7 @@ export class Stream {
     this.expectMessage()
   }
 
-  private receive({ type, object }: Message) {
+  private receive({ type, object, age }: Message) {
     // The stream fell behind, or its token expired. A new subscription recovers from both.
     if (type === 'ERROR') return this.retry()
     this.lastHeard = new Date()
@@ -67,6 +70,7 @@ export class Stream {
       return
     }
     this.failures = 0
+    if (type === 'BOOKMARK') this.options.onAge(age ?? '0')
     if (object?.name) this.options.onChange(object.name)
   }
 

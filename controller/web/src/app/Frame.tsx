@@ -9,7 +9,7 @@ import { useUser } from '@/session/session'
 import { Announcements } from '@/ui/Announcements'
 import { RestoreNotice } from '@/ui/RestoreNotice'
 import { Brand } from './Brand'
-import { ConnectionBadge, ConnectionNotice } from './Connection'
+import { AgeNotice, ConnectionBadge, ConnectionNotice } from './Connection'
 import classes from './Frame.module.css'
 import { Menu, Tabs, WaitingBadge } from './Menu'
 import { Search } from './Search'
@@ -79,6 +79,7 @@ function Shell() {
       <AppShell.Main id="content" ref={main} tabIndex={-1}>
         <div className={classes.content}>
           <ConnectionNotice connection={connection} />
+          <AgeNotice />
           <RestoreNotice />
           <Tabs />
           <Outlet />

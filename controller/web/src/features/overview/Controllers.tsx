@@ -8,6 +8,8 @@ import { Status } from '@/ui/Status'
 
 /** The system is also degraded by problems of tenants, nodes and backups, which have their own places. */
 function stateOfControllers({ state, problems, conditions }: Schemas['Status']) {
+  if (state === 'no-quorum') return 'unknown' // it describes only the controller that answers
+
   const own = conditions?.some(({ severity, resource }) =>
     severity === 'error'
       ? isWithin(resource, 'system')
@@ -22,12 +24,14 @@ export function Controllers() {
   return (
     <Section title="Controllers" actions={system.data && <Status state={stateOfControllers(system.data)} />}>
       <Loaded query={system}>
-        {({ regions, controllers }) => (
+        {({ regions, controllers, controller, quorum }) => (
           <Stack>
+            {!quorum && <Note>{controller} reaches no quorum. Controllers that it cannot reach may still work.</Note>}
             {[...new Set(controllers?.map(({ region }) => region))].sort().map((id) => (
               <Region
                 key={id}
                 id={id}
+                quorum={quorum}
                 region={regions?.find(({ name }) => lastId(name) === id)}
                 controllers={controllers?.filter(({ region }) => region === id) ?? []}
               />
@@ -41,27 +45,36 @@ export function Controllers() {
 
 interface RegionProps {
   id: string
+  /** Without it, the controller that answers knows only whom it reaches. */
+  quorum: boolean
   region?: Schemas['Region']
   controllers: Schemas['Controller'][]
 }
 
-function Region({ id, region, controllers }: RegionProps) {
+function Region({ id, quorum, region, controllers }: RegionProps) {
   return (
     <Group justify="space-between" gap="xs">
       <div>
         <Text fw={550}>{id}</Text>
         {region && (
           <Note>
-            {count(region.agents, 'agent')} · {region.state}
+            {quorum
+              ? `${count(region.agents, 'agent')} · ${region.state}`
+              : region.answering > 0
+                ? region.state
+                : 'not reached'}
           </Note>
         )}
       </div>
       <Group gap={6}>
-        {controllers.map(({ name, state }) => (
-          <Status key={name} state={state}>
-            {lastId(name)} · {state}
-          </Status>
-        ))}
+        {controllers.map(({ name, state, reachable }) => {
+          const shown = quorum || reachable ? state : 'unknown'
+          return (
+            <Status key={name} state={shown}>
+              {lastId(name)} · {shown}
+            </Status>
+          )
+        })}
       </Group>
     </Group>
   )

@@ -8,11 +8,11 @@ import classes from './Verdict.module.css'
 
 /** The answer to "is everything all right?", with the figures behind it. */
 export function Verdict({ diagnosis, causes }: { diagnosis: Diagnosis; causes: Cause[] }) {
-  const { nodes, connectedNodes, firstExpiry } = diagnosis
+  const { nodes, connectedNodes, firstExpiry, outdated } = diagnosis
   const countOf = (severity: string) => causes.filter(({ findings }) => findings[0].severity === severity).length
   const [critical, warnings] = [countOf('critical'), countOf('warning')]
   const undecided = diagnosis.clusters?.find(({ safety }) => safety?.level === 'unknown')?.safety
-  const tone = critical ? 'bad' : warnings ? 'warn' : nodes === 0 || undecided ? 'idle' : 'ok'
+  const tone = critical ? 'bad' : warnings ? 'warn' : nodes === 0 || undecided || outdated ? 'idle' : 'ok'
   const Icon = tone === 'ok' ? ShieldCheck : ShieldAlert
   const counts = [critical && count(critical, 'critical problem'), warnings && count(warnings, 'warning')].filter(
     Boolean,
@@ -25,7 +25,7 @@ export function Verdict({ diagnosis, causes }: { diagnosis: Diagnosis; causes: C
           <Text size="xl" fw={620} lts="-0.01em" lh={1.3}>
             {
               {
-                idle: undecided ? 'Not everything is known' : 'No nodes to watch yet',
+                idle: undecided || outdated ? 'Not everything is known' : 'No nodes to watch yet',
                 ok: 'Everything is all right',
                 warn: 'Something needs a look',
                 bad: 'Act now',
@@ -39,7 +39,7 @@ export function Verdict({ diagnosis, causes }: { diagnosis: Diagnosis; causes: C
         <div>
           <dt>Agents connected</dt>
           <dd>
-            {connectedNodes.toLocaleString('en')} <small>of {nodes.toLocaleString('en')}</small>
+            {outdated ? 'unknown' : connectedNodes.toLocaleString('en')} <small>of {nodes.toLocaleString('en')}</small>
           </dd>
         </div>
         {firstExpiry && (
