@@ -5022,6 +5022,7 @@ components:
         name:
           type: string
         reachable:
+          description: from the responding controller
           type: boolean
         region:
           type: string
@@ -6153,6 +6154,9 @@ components:
           type:
             - array
             - "null"
+        outdated:
+          description: the responding controller reaches no quorum or is behind, so the counts and findings may have changed
+          type: boolean
         waits:
           description: the findings that wait for a person, one for each kind and cluster or other resource
           items:
@@ -14833,7 +14837,7 @@ components:
         name:
           type: string
         state:
-          description: 'issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader that can write; unreachable: none of its controllers is reachable'
+          description: 'issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader that can write; unreachable: the responding controller reaches none of its controllers, which may still work'
           enum:
             - issuing
             - writing
@@ -19332,6 +19336,7 @@ components:
           $ref: '#/components/schemas/Given'
           description: while it is in force, agents may renew an identity that expired however long ago
         leader:
+          description: absent if the responding controller knows none
           type: string
         name:
           type: string
@@ -19350,6 +19355,7 @@ components:
             - array
             - "null"
         quorum:
+          description: the responding controller knows a leader and reaches a majority; if not, the others may still have a quorum
           type: boolean
         regions:
           description: what the controllers of each region can do
@@ -19359,6 +19365,7 @@ components:
             - array
             - "null"
         state:
+          description: no-quorum describes only the responding controller
           enum:
             - healthy
             - degraded
@@ -19370,6 +19377,13 @@ components:
           minimum: 0
           type: integer
         trustDomain:
+          type: string
+        writes:
+          description: 'whether the system takes writes. possible: a majority follows a leader that has just answered; impossible: that leader''s disk refuses them; unknown: the responding controller reaches no such leader'
+          enum:
+            - possible
+            - impossible
+            - unknown
           type: string
       required:
         - name

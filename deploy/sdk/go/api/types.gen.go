@@ -1119,7 +1119,7 @@ type Controller struct {
 	LastContactMs  float64           `json:"lastContactMs"` // time since its last contact with a leader; negative when unknown
 	Leader         bool              `json:"leader"`
 	Name           string            `json:"name"`
-	Reachable      bool              `json:"reachable"`
+	Reachable      bool              `json:"reachable"` // from the responding controller
 	Region         string            `json:"region"`
 	Revision       int64             `json:"revision"` // index that it has applied
 	State          string            `json:"state"`    // pending, approved, unsealed; or as a member: leader, voter, non-voter (a standby), reader (never votes)
@@ -1411,6 +1411,7 @@ type Diagnosis struct {
 	FirstExpiry    time.Time         `json:"firstExpiry,omitzero"` // when the first certificate in the nodes' stores expires
 	Nodes          int64             `json:"nodes"`                // nodes that were examined
 	Omitted        []OmittedFindings `json:"omitted,omitzero"`     // only in a brief diagnosis: one entry for each finding
+	Outdated       bool              `json:"outdated,omitzero"`    // the responding controller reaches no quorum or is behind, so the counts and findings may have changed
 	Waits          []DoctorFinding   `json:"waits,omitzero"`       // the findings that wait for a person, one for each kind and cluster or other resource
 }
 
@@ -3174,7 +3175,7 @@ type Region struct {
 	Leader      string      `json:"leader,omitzero"` // the leader, if it is one of its controllers
 	LeaderRttMs float64     `json:"leaderRttMs"`     // shortest round trip of its controllers to the leader; negative when unknown
 	Name        string      `json:"name"`
-	State       string      `json:"state"`     // issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader that can write; unreachable: none of its controllers is reachable (known values: issuing, writing, read-only, unreachable)
+	State       string      `json:"state"`     // issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader that can write; unreachable: the responding controller reaches none of its controllers, which may still work (known values: issuing, writing, read-only, unreachable)
 	StateTime   time.Time   `json:"stateTime"` // when it entered this state
 	Voters      int64       `json:"voters"`
 }
@@ -4326,16 +4327,17 @@ type Status struct {
 	Fips140        bool         `json:"fips140"`                // the controller that answers runs in FIPS 140-3 mode
 	Fips140Module  string       `json:"fips140Module,omitzero"` // version of the Go Cryptographic Module in that mode
 	Freezes        []Freeze     `json:"freezes"`
-	Grace          *Given       `json:"grace,omitzero"` // while it is in force, agents may renew an identity that expired however long ago
-	Leader         string       `json:"leader,omitzero"`
+	Grace          *Given       `json:"grace,omitzero"`  // while it is in force, agents may renew an identity that expired however long ago
+	Leader         string       `json:"leader,omitzero"` // absent if the responding controller knows none
 	Name           string       `json:"name"`
 	Nodes          []Trouble    `json:"nodes"`    // what is wrong with nodes, counted by cluster; at most a minute old
 	Problems       []string     `json:"problems"` // problems of controllers, each with its remedy
-	Quorum         bool         `json:"quorum"`
-	Regions        []Region     `json:"regions"` // what the controllers of each region can do
-	State          string       `json:"state"`   // (known values: healthy, degraded, no-quorum, frozen)
+	Quorum         bool         `json:"quorum"`   // the responding controller knows a leader and reaches a majority; if not, the others may still have a quorum
+	Regions        []Region     `json:"regions"`  // what the controllers of each region can do
+	State          string       `json:"state"`    // no-quorum describes only the responding controller (known values: healthy, degraded, no-quorum, frozen)
 	Term           int64        `json:"term"`
 	TrustDomain    string       `json:"trustDomain"`
+	Writes         string       `json:"writes,omitzero"` // whether the system takes writes. possible: a majority follows a leader that has just answered; impossible: that leader's disk refuses them; unknown: the responding controller reaches no such leader (known values: possible, impossible, unknown)
 }
 
 type Store struct {
