@@ -36,6 +36,8 @@ type client struct {
 	bearer *bearer
 	g      *ui.Global
 	Reason string
+	// OmitsAge turns off the warning of old answers, for a command that says so in its result.
+	OmitsAge bool
 	// warned holds the warnings that were shown, because one command may send many requests.
 	warned sync.Map
 	// toldOld is set while the user has been warned of old answers.

@@ -95,7 +95,7 @@ func (c *client) maySearch() bool {
 
 // reportAge warns on stderr when the answers of a controller become old, and says when they are current again.
 func (c *client) reportAge(a *answer) {
-	if a.header.Get(staleness.Header) == "" {
+	if c.OmitsAge || a.header.Get(staleness.Header) == "" {
 		return
 	}
 

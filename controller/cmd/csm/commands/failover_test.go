@@ -3,6 +3,7 @@
 package commands_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/test/harness/deadhost"
 )
 
@@ -18,7 +20,8 @@ func (u user) behindFailures() (servers string, asked *sync.Map) {
 	asked = &sync.Map{}
 	cutOff := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked.Store(r.URL.Path, true)
-		http.Error(w, `{"code":"Unavailable","reason":"no-quorum"}`, http.StatusServiceUnavailable)
+		w.WriteHeader(http.StatusServiceUnavailable)
+		fmt.Fprintf(w, `{"code":%q,"reason":"no-quorum"}`, fault.Unavailable)
 	}))
 	cutOff.TLS = u.w.Server.TLS.Clone()
 	cutOff.StartTLS()

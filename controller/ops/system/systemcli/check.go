@@ -59,6 +59,8 @@ func Check(a *cli.App) *cobra.Command {
 		if err != nil {
 			return unknown(ui.Of(cmd), err)
 		}
+		s.Client.OmitsAge = true // a plug-in prints only its line
+
 		if len(args) == 0 {
 			args = defaultChecks
 		}
