@@ -76,7 +76,7 @@ func endsWatch(err error) bool {
 	if !ok {
 		return false
 	}
-	return f.Reason != "token-expired" && f.Reason != "state-too-old"
+	return f.Reason != "token-expired" && f.Reason != "read-too-old"
 }
 
 // Watch calls see with each changed item of a list after the revision since, until see returns an error. It also calls

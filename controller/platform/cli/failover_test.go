@@ -218,7 +218,7 @@ func TestAWatchGoesOnAtTheNextController(t *testing.T) {
 	for name, last := range map[string]string{
 		"hangs":       `{"type":"BOOKMARK","revision":7}`,
 		"becomes old": `{"type":"BOOKMARK","revision":7,"age":"20.000"}`,
-		"is too old":  `{"type":"ERROR","revision":7,"object":{"code":"unavailable","reason":"state-too-old"}}`,
+		"is too old":  `{"type":"ERROR","revision":7,"object":{"code":"unavailable","reason":"read-too-old"}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

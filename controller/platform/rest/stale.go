@@ -40,7 +40,7 @@ func (s *API) checkAge(age time.Duration) error {
 	if s.Limits.ReadAge == 0 || age <= s.Limits.ReadAge {
 		return nil
 	}
-	return fault.New(fault.Unavailable, "state-too-old", "%s; limits.max_read_age allows %s",
+	return fault.New(fault.Unavailable, "read-too-old", "%s; limits.max_read_age allows %s",
 		staleness.Describe(s.Name, age), s.Limits.ReadAge).
 		Do("ask another controller; `csm status` shows which ones this controller cannot reach")
 }

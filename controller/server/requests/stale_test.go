@@ -27,7 +27,7 @@ func TestReadsEndAtTheLimitButTheStatusDoesNot(t *testing.T) {
 	for _, age := range []time.Duration{31 * time.Second, staleness.Unknown} {
 		w.Quorum.SetAge(age)
 		for _, path := range []string{clustersPath, clustersPath + "?watch=true"} {
-			a := c.refused(http.StatusServiceUnavailable, "state-too-old", c.get(path))
+			a := c.refused(http.StatusServiceUnavailable, "read-too-old", c.get(path))
 			if got, want := a.header.Get(rest.HeaderAge), staleness.Format(age); got != want {
 				t.Errorf("age of %s: got %q, want %q", path, got, want)
 			}
@@ -83,7 +83,7 @@ func TestTheBrowserLearnsTheAgeBeyondTheLimit(t *testing.T) {
 	c, _ := dialSocket(t, w, &w.Ada, w.Server.URL)
 
 	c.send(subscribe, "objects", "events", "")
-	c.expect("objects", "ERROR", "state-too-old")
+	c.expect("objects", "ERROR", "read-too-old")
 
 	c.send(subscribe, "names", "tenants/default/clusters", `,"namesOnly":true`)
 	c.expect("names", "SUBSCRIBED", "")

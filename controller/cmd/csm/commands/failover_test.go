@@ -37,7 +37,7 @@ func TestALoginAndItsRefreshReachTheControllerThatWorks(t *testing.T) {
 	bob.prints(0, "context set test --server "+servers)
 
 	bob.logsIn(0, password, "logged in as bob")
-	bob.w.Log.Clock.Advance(20 * time.Minute)
+	bob.w.Log.Clock.Advance(10 * time.Minute)
 	bob.prints(0, "account get", "user:bob")
 
 	for _, path := range []string{"/v1/auth:login", "/v1/auth:refresh"} {
