@@ -93,7 +93,7 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 	if err := s.confirmAccess(r, ctx.Operation(), permission); err != nil {
 		return err
 	}
-	if err := s.freshness(r, w); err != nil {
+	if err := s.freshness(r, w, ctx.Operation().OperationID); err != nil {
 		return err
 	}
 	return cmp.Or(s.scopeExists(r), checkWatchable(r, ctx.Operation()))
@@ -148,18 +148,13 @@ func idempotencyOf(actor, path, key string) string {
 }
 
 // freshness checks the consistency parameter, "stale" (the default) or "linearizable", and sets the CSM-Age header.
-func (s *API) freshness(r *http.Request, w http.ResponseWriter) error {
+func (s *API) freshness(r *http.Request, w http.ResponseWriter, operationID string) error {
 	switch c := r.URL.Query().Get("consistency"); c {
 	case "", "stale", "linearizable":
 	default:
 		return fault.New(fault.Invalid, "bad-consistency", "there is no consistency %.40q", c).Do("use stale or linearizable")
 	}
-	if age := s.Quorum.Age(); age != AgeUnknown {
-		w.Header().Set(HeaderAge, strconv.FormatFloat(max(age, 0).Seconds(), 'f', 3, 64))
-	} else {
-		w.Header().Set(HeaderAge, "unknown")
-	}
-	return nil
+	return s.reportAge(r, w, operationID)
 }
 
 // scopeOf returns the resource or collection in a path, without /v1/ and the verb.
