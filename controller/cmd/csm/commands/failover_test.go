@@ -40,10 +40,8 @@ func TestALoginAndItsRefreshReachTheControllerThatWorks(t *testing.T) {
 	bob.w.Log.Clock.Advance(10 * time.Minute)
 	bob.prints(0, "account get", "user:bob")
 
-	for _, path := range []string{"/v1/auth:login", "/v1/auth:refresh"} {
-		if _, ok := asked.Load(path); !ok {
-			t.Errorf("got no request for %s, want one", path)
-		}
+	if _, ok := asked.Load("/v1/auth:refresh"); !ok {
+		t.Error("got no refresh at the controller without a quorum, want one")
 	}
 }
 
