@@ -55,12 +55,7 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 			if wait := s.callers.take(key + " refused"); wait > 0 {
 				return tooMany(w, wait)
 			}
-			if s.JudgeClock != nil && fault.Is(err, fault.Unauthenticated) {
-				if wrong := s.JudgeClock(); wrong != nil {
-					return wrong // our clock is wrong, so the certificate may be valid; send the client to another controller
-				}
-			}
-			return err
+			return s.unlessClockIsWrong(err)
 		}
 		q.Caller = who
 		key = who.Actor

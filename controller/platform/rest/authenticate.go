@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"crypto/x509"
 	"net/http"
 	"time"
@@ -27,6 +28,15 @@ func (s *API) authenticate(r *http.Request, expiredToo bool) (*Principal, error)
 		return s.firstPrincipal(r, expiredToo)
 	}
 	return who, err
+}
+
+// unlessClockIsWrong returns the refusal of a credential. If our clock is wrong, the credential may be valid, so it sends the
+// client to another controller.
+func (s *API) unlessClockIsWrong(refusal error) error {
+	if s.JudgeClock == nil || !fault.Is(refusal, fault.Unauthenticated) {
+		return refusal
+	}
+	return cmp.Or(s.JudgeClock(), refusal)
 }
 
 // firstPrincipal asks the chain. Client certificates come last, because a browser may send one that its user did not

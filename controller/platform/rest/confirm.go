@@ -81,8 +81,8 @@ func (s *API) confirmAccess(r *http.Request, op *huma.Operation, permission stri
 	case ifPossible:
 		ctx, cancel := context.WithTimeout(r.Context(), catchUpBeforeRefusal)
 		defer cancel()
-		if err := s.confirm(ctx, u); !fault.Is(err, fault.Unavailable) {
-			return err
+		if s.catchUp(ctx) == nil {
+			return s.authorizeAgain(u)
 		}
 	}
 	return nil
@@ -93,22 +93,29 @@ func (s *API) confirmPublic(r *http.Request) error {
 	if r.Method == http.MethodGet {
 		return nil
 	}
-	RequestOf(r.Context()).Leave()
-	return s.Quorum.Linearize(r.Context())
+	return s.catchUp(r.Context())
 }
 
-// confirm catches up with the leader within ctx, and then authenticates and authorises the request again.
+// catchUp gives up the request's admission slot while it waits for the leader.
+func (s *API) catchUp(ctx context.Context) error {
+	RequestOf(ctx).Leave()
+	return s.Quorum.Linearize(ctx)
+}
+
 func (s *API) confirm(ctx context.Context, u *unconfirmed) error {
-	q := RequestOf(ctx)
-	q.Leave()
-	if err := s.Quorum.Linearize(ctx); err != nil {
+	if err := s.catchUp(ctx); err != nil {
 		return err
 	}
+	return s.authorizeAgain(u)
+}
 
+// authorizeAgain authenticates and authorises a request on a state that has caught up.
+func (s *API) authorizeAgain(u *unconfirmed) error {
+	q := RequestOf(u.request.Context())
 	_, expired := u.operation.Metadata[expiredToo]
 	who, err := s.firstPrincipal(u.request, expired)
 	if err != nil {
-		return err
+		return s.unlessClockIsWrong(err)
 	}
 	q.Caller = who
 
