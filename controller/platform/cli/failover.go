@@ -49,9 +49,8 @@ func (c *client) send(ctx context.Context, q call) (*answer, error) {
 			return nil, cmp.Or(tried.made, tried.uncertain, timedOut(ctx, err))
 		}
 
-		// If no controller has answered, one that seemed to hang may only be slow.
-		if n == len(c.Servers)-1 && tried.answered == nil && len(tried.abandoned) > 0 {
-			order = append(order, tried.abandoned[0])
+		if n == len(c.Servers)-1 {
+			order = append(order, tried.secondChance()...)
 		}
 		if n+1 < len(order) {
 			c.g.Detail("%s: %s; asking the next controller", c.Servers[i].Host, fault.From(err).Message)
@@ -91,6 +90,14 @@ type attempts struct {
 	answered, unanswered error
 	// abandoned holds the indexes of the servers that seemed to hang.
 	abandoned []int
+}
+
+// secondChance returns the first server that seemed to hang, if no controller has answered. It may only be slow.
+func (t *attempts) secondChance() []int {
+	if t.answered != nil || len(t.abandoned) == 0 {
+		return nil
+	}
+	return t.abandoned[:1]
 }
 
 // add records a failure. It returns the request's error if no other controller may be asked.

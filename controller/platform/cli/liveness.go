@@ -25,7 +25,8 @@ func isAbandoned(err error) bool { return errors.Is(err, errHangs) }
 
 // askWatched is ask, but gives up on a controller that hangs. The last one to ask gets all the remaining time.
 func (c *client) askWatched(ctx context.Context, server int, q call, payload []byte, isLast bool) (*answer, error) {
-	if len(c.Servers) == 1 || isLast && !q.stream {
+	hasOther := !isLast || q.stream // a watch can go on at any of the servers
+	if len(c.Servers) == 1 || !hasOther {
 		return c.ask(ctx, c.Servers[server], q, payload)
 	}
 

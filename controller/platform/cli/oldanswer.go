@@ -51,7 +51,10 @@ func isCurrent(a *answer, err error) bool {
 	if a == nil || staleness.IsOld(a.age()) {
 		return false
 	}
-	return err == nil || isRefusal(err) && a.header.Get(staleness.Header) != ""
+	if err == nil {
+		return true
+	}
+	return isRefusal(err) && a.header.Get(staleness.Header) != ""
 }
 
 // findReady returns the first of the other servers that says that it is ready.

@@ -72,6 +72,8 @@ func (n *Node) proofOfRecovery() (*former.Proof, error) {
 
 // beganEra reports whether the member with a key has been one from the start of an era.
 func beganEra(all []Member, key [32]byte, era members.Era) bool {
-	i := slices.IndexFunc(all, func(m Member) bool { return m.Key == key })
-	return era.Number > 0 && i >= 0 && all[i].Joined.Equal(era.Begun)
+	if era.Number == 0 {
+		return false
+	}
+	return slices.ContainsFunc(all, func(m Member) bool { return m.Key == key && m.Joined.Equal(era.Begun) })
 }

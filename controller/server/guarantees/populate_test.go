@@ -94,7 +94,7 @@ func (f *fixture) populate() {
 	for _, node := range []string{firstID, "r2"} {
 		agent := f.world.Join("tenants/r1/clusters/r1", node)
 		agent.Instance.Authenticator = "AllowAllAuthenticator" // a bundle then needs no login to the ring
-		agent.HangUpOnCQL() // also reports the facts above
+		agent.HangUpOnCQL()                                    // also reports the facts above
 	}
 	for _, id := range []string{"allowScanRange", "updateNotificationSettings", "updatePushSettings"} {
 		f.mustCall(id, 1, nil)

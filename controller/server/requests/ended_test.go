@@ -3,10 +3,14 @@ package requests_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 const (
@@ -146,6 +150,33 @@ func TestARetryGetsNoSecretOnceTheAccessHasEnded(t *testing.T) {
 
 	l.w.Quorum.Lag(func() { l.admin("DELETE", "/v1/"+key, "") })
 	l.eve.refused(401, "unknown-credential", l.post(take, "{}"))
+}
+
+func TestAnApprovalThatWasCancelledOnTheLeaderIssuesNothingHere(t *testing.T) {
+	l := newLagging(t, resttest.Options{})
+	l.useKey()
+	l.admin("POST", approvalRules, `{"templates": ["application"]}`)
+	body := l.issueBody()
+	approval := "/v1/" + l.eve.refused(403, "approval-required", l.post(issuePath, body)).header.Get(plan.ApprovalHeader)
+	l.admin("POST", approval+":approve", "{}")
+
+	l.w.Quorum.Lag(func() {
+		if a := l.post(approval+":cancel", "{}"); a.status != 200 {
+			t.Errorf("cancel: got %d %s, want 200", a.status, a.body)
+		}
+	})
+	l.eve.refused(403, "approval-required", l.post(issuePath, body))
+}
+
+func TestAClockThatJumpsDuringTheWaitForTheLeaderBlamesNoCaller(t *testing.T) {
+	l := newLagging(t, resttest.Options{})
+	l.admin("GET", "/v1/whoami", "") // opens the connection
+
+	l.w.Quorum.Lag(func() {
+		l.w.Log.Clock.Advance(400 * 24 * time.Hour)
+		l.w.Quorum.SetHealth(consensus.Health{ClockWrong: fault.New(fault.Unavailable, "clock-wrong", "the clock is wrong")})
+	})
+	l.ada.refused(503, "clock-wrong", l.ada.do("POST", "/v1/system/users", evesLogin))
 }
 
 func TestALinearizableReadChecksTheCredentialAgain(t *testing.T) {

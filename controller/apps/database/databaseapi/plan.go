@@ -45,7 +45,8 @@ type planRequest struct {
 func (s api) planRoutes() {
 	rest.Handle(s.API, operation("exportDatabase", http.MethodGet, "/database:export", "Get the roles of a ring as a roles file"),
 		"database:plan", s.export)
-	rest.Handle(s.API, rest.WorksWithoutQuorum(operation("planDatabase", http.MethodPost, "/database:plan", "Compare a roles file with a ring")), "database:plan",
+	rest.Handle(s.API, rest.WorksWithoutQuorum(operation("planDatabase", http.MethodPost, "/database:plan",
+		"Compare a roles file with a ring")), "database:plan",
 		func(ctx context.Context, in *planRequest) (*rest.Body[*DatabasePlan], error) {
 			p, err := s.plan(ctx, in.Name(), in.Body)
 			return &rest.Body[*DatabasePlan]{Body: (*DatabasePlan)(p)}, err

@@ -240,7 +240,8 @@ func (s *api) operatorRoutes(tags []string, base string) {
 			}
 			return oneRotation(r, err)
 		})
-	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "planRetireRotation", Method: http.MethodPost, Path: base + ":planRetire", Tags: tags,
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "planRetireRotation", Method: http.MethodPost,
+		Path: base + ":planRetire", Tags: tags,
 		Summary: "Show what withdrawing the old CA would do, which clients would lose access, and what blocks it; nothing is changed or stored"}),
 		"rotation:get",
 		func(ctx context.Context, in *struct{ RotationPath }) (*rest.Body[rotation.RetirePlan], error) {

@@ -237,7 +237,8 @@ func (s *api) registerTokenActions(base string, tags []string) {
 				Failed: r.GetFailed(), P50: float64(r.GetP50Us()) / 1000, P99: float64(r.GetP99Us()) / 1000,
 				Rate: float64(r.GetSignatures()) / max(float64(r.GetTookUs())/1e6, 1e-6)}}, nil
 		})
-	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "activateToken", Method: http.MethodPost, Path: base + "/{token}:activate", Tags: tags,
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "activateToken", Method: http.MethodPost,
+		Path: base + "/{token}:activate", Tags: tags,
 		Summary: "Open a locked token: by the share of a custodian, or by its PIN as it is configured now"}), "token:activate",
 		func(ctx context.Context, in *struct {
 			TokenPath

@@ -155,7 +155,8 @@ func (d Deps) routes(a *rest.API) {
 }
 
 func (s *api) changes(tags []string) {
-	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "planDrillRun", Method: http.MethodPost, Path: base + "/{drill}/runs:plan", Tags: tags,
+	rest.Handle(s.API, rest.WorksWithoutQuorum(huma.Operation{OperationID: "planDrillRun", Method: http.MethodPost,
+		Path: base + "/{drill}/runs:plan", Tags: tags,
 		Summary: "Show what a drill would do, and what blocks it; nothing is changed or stored"}), "drillRun:plan",
 		func(ctx context.Context, in *struct {
 			Path
