@@ -329,9 +329,14 @@ func (n *Node) noQuorum() *fault.Error {
 			n.cfg.Name, len(voters)).
 			Do("they are electing one: try again in a few seconds; if it stays, see `csm status` and the logs of csm-controller")
 	}
+	if len(voters)-len(gone) >= need {
+		return fault.New(fault.Unavailable, "no-quorum", "%s reaches no leader, although it reaches %d of %d voters; not reached: %s",
+			n.cfg.Name, len(voters)-len(gone), len(voters), strings.Join(gone, ", ")).
+			Do("ask another controller, or try again in a few seconds; if it stays, check the network on port 9642 to %s", strings.Join(start, ", "))
+	}
 	return fault.New(fault.Unavailable, "no-quorum",
 		"%s reaches no quorum: it reaches %d of %d voters, %d are needed; not reached: %s",
 		n.cfg.Name, len(voters)-len(gone), len(voters), need, strings.Join(gone, ", ")).
 		Do("start csm-controller on %s (any %d of them), or check the network on port 9642", strings.Join(start, ", "),
-			max(need-(len(voters)-len(gone)), 1))
+			need-(len(voters)-len(gone)))
 }

@@ -49,8 +49,11 @@ type RecoverPlan struct {
 	// Answering lists the controllers in Excluded that accept connections.
 	Answering []string `json:"answering"`
 	// RolledBack says that the state is older than what agents have seen.
-	RolledBack bool   `json:"rolledBack,omitempty"`
-	Hash       string `json:"plan"`
+	RolledBack bool `json:"rolledBack,omitempty"`
+	// SupersededBy is the controller that has already recovered the system without this one.
+	SupersededBy string `json:"supersededBy,omitempty"`
+	ReadOnly     bool   `json:"readOnly,omitempty"`
+	Hash         string `json:"plan"`
 }
 
 func (p RecoverPlan) hash() string {
@@ -105,6 +108,8 @@ type RecoverOptions struct {
 	// RolledBack means that the data folder was reset to an earlier copy. It lets a system with a single controller
 	// recover too.
 	RolledBack bool
+	// ReadOnly turns a controller that an earlier recovery has stopped into a rehearsal copy, which forms no second system.
+	ReadOnly bool
 	// Plan is the hash of the plan that the operator has read.
 	Plan string
 	// Shares are the custodians' shares, needed if no other seal opens this controller.
@@ -117,12 +122,35 @@ func PlanRecover(ctx context.Context, cfg settings.Config, o RecoverOptions, log
 	if err != nil {
 		return RecoverPlan{}, err
 	}
-	_, plan, err := s.plan(ctx, o.RolledBack)
+	_, plan, err := s.plan(ctx, o)
 	return plan, err
 }
 
-func (s *survivor) plan(ctx context.Context, rolledBack bool) (self *members.Member, p RecoverPlan, err error) {
-	p = RecoverPlan{SystemID: s.in.SystemID, Controller: s.in.Name, Excluded: []string{}, Answering: []string{}, RolledBack: rolledBack}
+// supersededBy returns the controller whose recovery has stopped this one, or "". Only a stopped one may become read-only.
+func (s *survivor) supersededBy(readOnly bool) (string, error) {
+	stop, err := superseded.Load(s.dir)
+	if err != nil {
+		return "", err
+	}
+	if stop != nil {
+		return stop.RecoveredBy, nil
+	}
+
+	if readOnly && !s.in.Rehearsal { // an interrupted attempt has already marked the folder
+		return "", fault.New(fault.Refused, "not-superseded", "no recovery has stopped %s, so the system may still need it", s.in.Name).
+			Do("to read a copy of the system, run `csm-controller backup restore FILE --rehearsal` on another host")
+	}
+	return "", nil
+}
+
+func (s *survivor) plan(ctx context.Context, o RecoverOptions) (self *members.Member, p RecoverPlan, err error) {
+	rolledBack := o.RolledBack
+	p = RecoverPlan{SystemID: s.in.SystemID, Controller: s.in.Name, Excluded: []string{}, Answering: []string{}, RolledBack: rolledBack,
+		ReadOnly: o.ReadOnly}
+	if p.SupersededBy, err = s.supersededBy(o.ReadOnly); err != nil {
+		return nil, p, err
+	}
+
 	store, err := domain.OpenStore(ctx, s.cfg, s.in, server.Modules(), nil, s.log)
 	if err != nil {
 		return nil, p, err
@@ -163,6 +191,12 @@ func (s *survivor) plan(ctx context.Context, rolledBack bool) (self *members.Mem
 			"%s is the only controller, so there is nothing to recover", s.in.Name).
 			Do("start it: csm-controller run. If its disk was put back from a snapshot, add --rolled-back")
 	}
+	if o.ReadOnly { // the others are not affected, so they may run
+		p.Excluded = []string{}
+		p.Hash = p.hash()
+		return self, p, nil
+	}
+
 	p.Answering = answering(ctx, others)
 	if rolledBack && len(p.Answering) > 0 {
 		return nil, p, fault.New(fault.Refused, "others-answer", "other controllers still run: %s", strings.Join(p.Answering, ", ")).
@@ -221,7 +255,7 @@ func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *sl
 	} else if err != nil {
 		return res, err
 	}
-	self, plan, err := s.plan(ctx, o.RolledBack)
+	self, plan, err := s.plan(ctx, o)
 	res.RecoverPlan = plan
 	if err != nil {
 		return res, err
@@ -257,6 +291,13 @@ func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *sl
 		return res, err
 	}
 	res.Era = era.Era
+
+	if o.ReadOnly { // before the stop is deleted, so that no interruption leaves a folder that serves
+		s.in.Rehearsal = true
+		if err := s.dir.Finish(s.in); err != nil {
+			return res, err
+		}
+	}
 
 	// An earlier recovery may have stopped this controller. Its signer is no member of the new era, so its proof no longer counts.
 	if err := superseded.Forget(s.dir); err != nil {

@@ -101,19 +101,16 @@ func TestOneControllerGoesOnWhenTheMajorityIsGone(t *testing.T) {
 	w.isSuperseded(second)
 	second.Kill()
 
-	// Apart from the others, it can be recovered to read its state.
-	out, err = second.Command(ctx, "recover", "--dry-run")
-	w.must(err)
-	_, err = second.Command(ctx, "recover", "--plan", planHash.FindStringSubmatch(out)[1])
-	w.must(err)
-	w.must(second.Start())
-	w.must(controllers.Eventually(ctx, time.Minute, func() error {
-		return w.API.On(ctx, second.Address(9640), http.MethodGet, "/v1/tenants/default/certificates", nil, nil)
-	}))
-	second.Kill()
+	if out, err := second.Command(ctx, "recover", "--dry-run"); !strings.Contains(out, survivor.Name+" has already recovered") {
+		t.Errorf("the plan of a second recovery: got %v\n%s\nwant a warning", err, out)
+	}
+	if out, err := survivor.Command(ctx, "recover", "--read-only", "--dry-run"); !strings.Contains(out, "no recovery has stopped") {
+		t.Errorf("a read-only copy of the recovered controller: got %v\n%s\nwant a refusal", err, out)
+	}
 
 	w.must(survivor.Start())
 	w.must(w.Wait(ctx, 1))
+	w.readsOnly(second)
 	for _, c := range []*controllers.Controller{second, third} {
 		if out, err := c.Command(ctx, "reset-identity", "--yes"); err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -123,6 +120,30 @@ func TestOneControllerGoesOnWhenTheMajorityIsGone(t *testing.T) {
 	w.must(w.Wait(ctx, 3))
 	survivor.Kill()
 	w.must(w.cluster("last"))
+}
+
+// readsOnly makes a stopped controller a read-only copy beside the recovered system, exports from it, and kills it.
+func (w world) readsOnly(c *controllers.Controller) {
+	w.t.Helper()
+	ctx := w.t.Context()
+	out, err := c.Command(ctx, "recover", "--read-only", "--dry-run")
+	w.must(err)
+	plans := planHash.FindAllStringSubmatch(out, -1) // the output begins with that of earlier commands
+	if out, err := c.Command(ctx, "recover", "--read-only", "--plan", plans[len(plans)-1][1]); err != nil {
+		w.t.Fatalf("%v\n%s", err, out)
+	}
+
+	w.must(c.Start())
+	defer c.Kill()
+	w.must(controllers.Eventually(ctx, time.Minute, func() error {
+		_, _, err := w.tryCSM([]*controllers.Controller{c}, "audit", "export", "--out", filepath.Join(w.t.TempDir(), "second.jsonl"))
+		return err
+	}))
+
+	err = w.API.On(ctx, c.Address(9640), http.MethodPost, "/v1/system/users", map[string]string{"username": "eve"}, nil)
+	if p, ok := errors.AsType[*controllers.Problem](err); !ok || p.Reason != "rehearsal" {
+		w.t.Errorf("a write to the copy: got %v, want the refusal rehearsal", err)
+	}
 }
 
 func (w world) isSuperseded(c *controllers.Controller) {

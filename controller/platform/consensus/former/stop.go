@@ -28,7 +28,7 @@ type Stop struct {
 func (s Stop) Fault() *fault.Error {
 	return fault.New(fault.Unavailable, "superseded", "%s has stopped serving: %s recovered the system without it at %s",
 		s.Controller, s.RecoveredBy, s.Proof.Begun().Format(time.RFC3339)).
-		Do("use %s. On %s, stop csm-controller, run `csm-controller reset-identity`, and join it again; see docs/runbooks/no-quorum.md",
+		Do("use %s. Stop csm-controller on %s. Before you reset it, find what it has issued: see docs/runbooks/no-quorum.md",
 			s.RecoveredBy, s.Controller)
 }
 
