@@ -60,7 +60,8 @@ func TestEveryCommandOfARunbookExistsWithItsFlags(t *testing.T) {
 	tried := 0
 	for book, lines := range commands(t) {
 		for _, line := range lines {
-			words := quoted.FindAllString(line, -1)
+			command, _, _ := strings.Cut(line, " > ") // the shell takes the redirection
+			words := quoted.FindAllString(command, -1)
 			for i := range words {
 				words[i] = strings.Trim(words[i], "'")
 			}
