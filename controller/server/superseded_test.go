@@ -43,7 +43,7 @@ func TestASupersededControllerRefusesEveryClientUntilItIsReset(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		response.Body.Close()
+		_ = response.Body.Close()
 		if response.StatusCode != want {
 			t.Errorf("%s: got %d, want %d", url, response.StatusCode, want)
 		}

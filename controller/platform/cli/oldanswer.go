@@ -43,7 +43,7 @@ func (c *client) preferCurrent(ctx context.Context, server int, q call, a *answe
 // discard closes the stream of an answer, if there is one.
 func (a *answer) discard() {
 	if a != nil && a.stream != nil {
-		a.stream.Close()
+		_ = a.stream.Close() // it was only read
 	}
 }
 

@@ -58,11 +58,11 @@ func (a *Agent) HangUpOnCQL() {
 	a.w.t.Helper()
 	l, err := port.Listen()
 	a.w.must(err)
-	a.w.t.Cleanup(func() { l.Close() })
+	a.w.t.Cleanup(func() { _ = l.Close() })
 
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
-			c.Close()
+			_ = c.Close()
 		}
 	}()
 

@@ -151,7 +151,7 @@ func (w world) isSuperseded(c *controllers.Controller) {
 	w.must(controllers.Eventually(w.t.Context(), time.Minute, func() error {
 		err := w.API.On(w.t.Context(), c.Address(9640), http.MethodGet, "/v1/system", nil, nil)
 		if p, ok := errors.AsType[*controllers.Problem](err); !ok || p.Reason != "superseded" {
-			return fmt.Errorf("%s: got %v, want the refusal superseded", c.Name, err)
+			return fmt.Errorf("%s: got %w, want the refusal superseded", c.Name, err)
 		}
 		return nil
 	}))

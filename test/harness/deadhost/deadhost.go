@@ -31,14 +31,14 @@ func Dropping(t testing.TB) string {
 
 	filler, err := net.Dial("tcp", address)
 	must(t, err)
-	t.Cleanup(func() { filler.Close() })
+	t.Cleanup(func() { _ = filler.Close() })
 	return address
 }
 
 func bind(t testing.TB) (socket int, address string) {
 	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	must(t, err)
-	t.Cleanup(func() { unix.Close(socket) })
+	t.Cleanup(func() { _ = unix.Close(socket) })
 	must(t, unix.Bind(socket, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
 
 	bound, err := unix.Getsockname(socket)

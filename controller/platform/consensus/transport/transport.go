@@ -205,7 +205,7 @@ func (t *Transport) handshake(raw net.Conn) (*Conn, error) {
 		return nil, cmp.Or(t.cfg.Outsiders.Answer(KeyOf(c.State.PeerCertificates[0]), tc), errAnswered)
 	}
 
-	raw.SetDeadline(time.Time{})
+	_ = raw.SetDeadline(time.Time{}) // on a closed connection, the next read fails too
 	if t.lists[c.State.NegotiatedProtocol] == nil {
 		return nil, fmt.Errorf("no known protocol")
 	}
