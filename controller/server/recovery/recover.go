@@ -138,7 +138,7 @@ func (s *survivor) supersededBy(readOnly bool) (string, error) {
 
 	if readOnly && !s.in.Rehearsal { // an interrupted attempt has already marked the folder
 		return "", fault.New(fault.Refused, "not-superseded", "no recovery has stopped %s, so the system may still need it", s.in.Name).
-			Do("to read a copy of the system, run `csm-controller backup restore FILE --rehearsal` on another host")
+			Do("to read a copy of the system, run `csm-controller backup restore FILE --recovery-share KEY --rehearsal` on another host")
 	}
 	return "", nil
 }
