@@ -73,9 +73,9 @@ func recoverCommand() *cobra.Command {
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be done and what may be lost; change nothing")
 	c.Flags().BoolVar(&o.RolledBack, "rolled-back", false,
 		"the state was put back from a disk snapshot, and agents have seen a later one")
-	c.Flags().BoolVar(&o.ReadOnly, "read-only", false,
+	c.Flags().BoolVar(&o.ReadOnly, "rehearsal", false,
 		"turn a controller that an earlier recovery has stopped into a read-only copy, to see what it issued")
-	c.MarkFlagsMutuallyExclusive("read-only", "rolled-back")
+	c.MarkFlagsMutuallyExclusive("rehearsal", "rolled-back")
 	c.Flags().StringVar(&o.Plan, "plan", "", "hash of the plan that --dry-run printed")
 	c.Flags().StringArrayVar(&files, "share", nil,
 		"file with the share of a custodian, where only custodians open this controller; repeat it")
@@ -89,7 +89,7 @@ func recoverPairs(p recovery.RecoverPlan, now time.Time) cli.Pairs {
 	out.Add("newest entry", "%s (%s)", p.Newest.Format(time.RFC3339), cli.Ago(now, p.Newest))
 	if p.SupersededBy != "" && !p.ReadOnly {
 		out.Add("warning", "%s has already recovered the system. Unless it is lost too, this makes a second system that it cannot stop. "+
-			"To see what %s issued, add --read-only", p.SupersededBy, p.Controller)
+			"To see what %s issued, add --rehearsal", p.SupersededBy, p.Controller)
 	}
 	if p.ReadOnly {
 		out.Add("read-only", "for good: it signs and changes nothing, and serves no agent or revocation list")

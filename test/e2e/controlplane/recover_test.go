@@ -104,7 +104,7 @@ func TestOneControllerGoesOnWhenTheMajorityIsGone(t *testing.T) {
 	if out, err := second.Command(ctx, "recover", "--dry-run"); !strings.Contains(out, survivor.Name+" has already recovered") {
 		t.Errorf("the plan of a second recovery: got %v\n%s\nwant a warning", err, out)
 	}
-	if out, err := survivor.Command(ctx, "recover", "--read-only", "--dry-run"); !strings.Contains(out, "no recovery has stopped") {
+	if out, err := survivor.Command(ctx, "recover", "--rehearsal", "--dry-run"); !strings.Contains(out, "no recovery has stopped") {
 		t.Errorf("a read-only copy of the recovered controller: got %v\n%s\nwant a refusal", err, out)
 	}
 
@@ -126,10 +126,10 @@ func TestOneControllerGoesOnWhenTheMajorityIsGone(t *testing.T) {
 func (w world) readsOnly(c *controllers.Controller) {
 	w.t.Helper()
 	ctx := w.t.Context()
-	out, err := c.Command(ctx, "recover", "--read-only", "--dry-run")
+	out, err := c.Command(ctx, "recover", "--rehearsal", "--dry-run")
 	w.must(err)
 	plans := planHash.FindAllStringSubmatch(out, -1) // the output begins with that of earlier commands
-	if out, err := c.Command(ctx, "recover", "--read-only", "--plan", plans[len(plans)-1][1]); err != nil {
+	if out, err := c.Command(ctx, "recover", "--rehearsal", "--plan", plans[len(plans)-1][1]); err != nil {
 		w.t.Fatalf("%v\n%s", err, out)
 	}
 
