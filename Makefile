@@ -258,13 +258,17 @@ lint-generated: proto-fresh
 # These targets only compile and analyse.
 analyse lint-deploy proto-tools: export GOGC := 300
 
+# The output of cgo names its source by the full path, but with -trimpath all checkouts share one cache entry. The checkers would
+# then open the files of another checkout, which may be gone. The macro gives each checkout its own entry.
+WITH_CGO = CGO_ENABLED=1 CGO_CPPFLAGS=-DCHECKOUT=$(firstword $(shell pwd | cksum))
+
 analyse:
 	@bad=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$bad" ]; then echo "not gofmt-ed:"; echo "$$bad"; exit 1; fi
 	go vet ./...
 	test/lint.sh
-	CGO_ENABLED=1 go vet ./controller/keys/hsm/... ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
+	$(WITH_CGO) go vet ./controller/keys/hsm/... ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
 	@$(TOOL) staticcheck $(PACKAGES)
-	CGO_ENABLED=1 $(TOOL) staticcheck ./controller/keys/hsm/module ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
+	$(WITH_CGO) $(TOOL) staticcheck ./controller/keys/hsm/module ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
 
 vuln: ## known vulnerabilities of the dependencies (VULNDB=https://vuln.go.dev for today's reports)
 	@go run ./test/checks/vuln -db "$(VULNDB)"
