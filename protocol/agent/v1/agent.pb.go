@@ -1457,9 +1457,14 @@ type RingMember struct {
 	// UUID, 16 bytes.
 	HostId []byte `protobuf:"bytes,1,opt,name=host_id,json=hostId,proto3" json:"host_id,omitempty"`
 	// 4 or 16 bytes.
-	Address       []byte    `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
-	Up            bool      `protobuf:"varint,3,opt,name=up,proto3" json:"up,omitempty"`
-	State         RingState `protobuf:"varint,4,opt,name=state,proto3,enum=csm.agent.v1.RingState" json:"state,omitempty"`
+	Address []byte    `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	Up      bool      `protobuf:"varint,3,opt,name=up,proto3" json:"up,omitempty"`
+	State   RingState `protobuf:"varint,4,opt,name=state,proto3,enum=csm.agent.v1.RingState" json:"state,omitempty"`
+	// The storage port that goes with the address. 0 from older agents, and if the listing has no ports.
+	Port uint32 `protobuf:"varint,5,opt,name=port,proto3" json:"port,omitempty"`
+	// Where the snitch places the member. Empty from older agents, and if the listing does not show it.
+	Datacenter    string `protobuf:"bytes,6,opt,name=datacenter,proto3" json:"datacenter,omitempty"`
+	Rack          string `protobuf:"bytes,7,opt,name=rack,proto3" json:"rack,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1520,6 +1525,27 @@ func (x *RingMember) GetState() RingState {
 		return x.State
 	}
 	return RingState_RING_STATE_UNSPECIFIED
+}
+
+func (x *RingMember) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *RingMember) GetDatacenter() string {
+	if x != nil {
+		return x.Datacenter
+	}
+	return ""
+}
+
+func (x *RingMember) GetRack() string {
+	if x != nil {
+		return x.Rack
+	}
+	return ""
 }
 
 // TLSSection is server_encryption_options or client_encryption_options.
@@ -1984,7 +2010,9 @@ type HealthFacts struct {
 	// How replicas are placed; missing when the keyspaces were not read.
 	Placement *Placement `protobuf:"bytes,10,opt,name=placement,proto3" json:"placement,omitempty"`
 	// Absent from older agents.
-	Hints         *Hints `protobuf:"bytes,11,opt,name=hints,proto3" json:"hints,omitempty"`
+	Hints *Hints `protobuf:"bytes,11,opt,name=hints,proto3" json:"hints,omitempty"`
+	// Absent from older agents, and if the keyspaces were not read. Placement repeats a part of it for older controllers.
+	Keyspaces     *Keyspaces `protobuf:"bytes,12,opt,name=keyspaces,proto3" json:"keyspaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2092,6 +2120,13 @@ func (x *HealthFacts) GetPlacement() *Placement {
 func (x *HealthFacts) GetHints() *Hints {
 	if x != nil {
 		return x.Hints
+	}
+	return nil
+}
+
+func (x *HealthFacts) GetKeyspaces() *Keyspaces {
+	if x != nil {
+		return x.Keyspaces
 	}
 	return nil
 }
@@ -5591,7 +5626,7 @@ var File_agent_v1_agent_proto protoreflect.FileDescriptor
 
 const file_agent_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x14agent/v1/agent.proto\x12\fcsm.agent.v1\x1a\x17agent/v1/activity.proto\x1a\x1aagent/v1/controllers.proto\x1a\x14agent/v1/login.proto\x1a\x18agent/v1/migration.proto\x1a\x1aagent/v1/observation.proto\x1a\x14agent/v1/order.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xff\x02\n" +
+	"\x14agent/v1/agent.proto\x12\fcsm.agent.v1\x1a\x17agent/v1/activity.proto\x1a\x1aagent/v1/controllers.proto\x1a\x18agent/v1/keyspaces.proto\x1a\x14agent/v1/login.proto\x1a\x18agent/v1/migration.proto\x1a\x1aagent/v1/observation.proto\x1a\x14agent/v1/order.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xff\x02\n" +
 	"\n" +
 	"AgentFacts\x12 \n" +
 	"\aversion\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\aversion\x12\x1a\n" +
@@ -5683,13 +5718,18 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x06source\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x06source\x12;\n" +
 	"\amembers\x18\x02 \x03(\v2\x18.csm.agent.v1.RingMemberB\a\xea\xe0\x18\x03\x10\xe8\aR\amembers\x12\x1c\n" +
 	"\ttruncated\x18\x03 \x01(\bR\ttruncated\x12\x1d\n" +
-	"\x05error\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05error\"\x8e\x01\n" +
+	"\x05error\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05error\"\xe8\x01\n" +
 	"\n" +
 	"RingMember\x12\x1f\n" +
 	"\ahost_id\x18\x01 \x01(\fB\x06\xea\xe0\x18\x02\b\x10R\x06hostId\x12 \n" +
 	"\aaddress\x18\x02 \x01(\fB\x06\xea\xe0\x18\x02\b\x10R\aaddress\x12\x0e\n" +
 	"\x02up\x18\x03 \x01(\bR\x02up\x12-\n" +
-	"\x05state\x18\x04 \x01(\x0e2\x17.csm.agent.v1.RingStateR\x05state\"\xfa\x01\n" +
+	"\x05state\x18\x04 \x01(\x0e2\x17.csm.agent.v1.RingStateR\x05state\x12\x12\n" +
+	"\x04port\x18\x05 \x01(\rR\x04port\x12'\n" +
+	"\n" +
+	"datacenter\x18\x06 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\n" +
+	"datacenter\x12\x1b\n" +
+	"\x04rack\x18\a \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x04rack\"\xfa\x01\n" +
 	"\n" +
 	"TLSSection\x12\x18\n" +
 	"\aenabled\x18\x01 \x01(\bR\aenabled\x12\x1a\n" +
@@ -5733,7 +5773,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x03tls\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x03tls\x12\x1a\n" +
 	"\bprotocol\x18\x06 \x01(\rR\bprotocol\x12 \n" +
 	"\vconnections\x18\a \x01(\rR\vconnections\x12\x14\n" +
-	"\x05fresh\x18U \x01(\rR\x05fresh\"\xe1\x03\n" +
+	"\x05fresh\x18U \x01(\rR\x05fresh\"\x98\x04\n" +
 	"\vHealthFacts\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
 	"\x04look\x18\x02 \x01(\x04R\x04look\x12#\n" +
@@ -5746,7 +5786,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x0esingle_replica\x18\t \x03(\tB\b\xea\xe0\x18\x04\b@\x102R\rsingleReplica\x125\n" +
 	"\tplacement\x18\n" +
 	" \x01(\v2\x17.csm.agent.v1.PlacementR\tplacement\x12)\n" +
-	"\x05hints\x18\v \x01(\v2\x13.csm.agent.v1.HintsR\x05hints\"M\n" +
+	"\x05hints\x18\v \x01(\v2\x13.csm.agent.v1.HintsR\x05hints\x125\n" +
+	"\tkeyspaces\x18\f \x01(\v2\x17.csm.agent.v1.KeyspacesR\tkeyspaces\"M\n" +
 	"\x05Hints\x12#\n" +
 	"\bhost_ids\x18\x01 \x03(\fB\b\xea\xe0\x18\x04\b\x10\x10\x10R\ahostIds\x12\x1f\n" +
 	"\x06unseen\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x06unseen\"\x9e\x01\n" +
@@ -6219,24 +6260,25 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*MigrationFacts)(nil),               // 67: csm.agent.v1.MigrationFacts
 	(*Observation)(nil),                  // 68: csm.agent.v1.Observation
 	(*durationpb.Duration)(nil),          // 69: google.protobuf.Duration
-	(*OtherCA)(nil),                      // 70: csm.agent.v1.OtherCA
-	(*Controllers)(nil),                  // 71: csm.agent.v1.Controllers
-	(*MigrationTarget)(nil),              // 72: csm.agent.v1.MigrationTarget
-	(*UsageTarget)(nil),                  // 73: csm.agent.v1.UsageTarget
-	(*ProtectionTarget)(nil),             // 74: csm.agent.v1.ProtectionTarget
-	(*Signing)(nil),                      // 75: csm.agent.v1.Signing
-	(*PlaceOrderRequest)(nil),            // 76: csm.agent.v1.PlaceOrderRequest
-	(*ReportSecurityEventsRequest)(nil),  // 77: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 78: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 79: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 80: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 81: csm.agent.v1.GetRingLoginRequest
-	(*PlaceOrderResponse)(nil),           // 82: csm.agent.v1.PlaceOrderResponse
-	(*ReportSecurityEventsResponse)(nil), // 83: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 84: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 85: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 86: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 87: csm.agent.v1.GetRingLoginResponse
+	(*Keyspaces)(nil),                    // 70: csm.agent.v1.Keyspaces
+	(*OtherCA)(nil),                      // 71: csm.agent.v1.OtherCA
+	(*Controllers)(nil),                  // 72: csm.agent.v1.Controllers
+	(*MigrationTarget)(nil),              // 73: csm.agent.v1.MigrationTarget
+	(*UsageTarget)(nil),                  // 74: csm.agent.v1.UsageTarget
+	(*ProtectionTarget)(nil),             // 75: csm.agent.v1.ProtectionTarget
+	(*Signing)(nil),                      // 76: csm.agent.v1.Signing
+	(*PlaceOrderRequest)(nil),            // 77: csm.agent.v1.PlaceOrderRequest
+	(*ReportSecurityEventsRequest)(nil),  // 78: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 79: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 80: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 81: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 82: csm.agent.v1.GetRingLoginRequest
+	(*PlaceOrderResponse)(nil),           // 83: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 84: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 85: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 86: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 87: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 88: csm.agent.v1.GetRingLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
@@ -6272,103 +6314,104 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	27,  // 30: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
 	24,  // 31: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
 	23,  // 32: csm.agent.v1.HealthFacts.hints:type_name -> csm.agent.v1.Hints
-	26,  // 33: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
-	3,   // 34: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
-	1,   // 35: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	65,  // 36: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
-	2,   // 37: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
-	30,  // 38: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
-	44,  // 39: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	65,  // 40: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	70,  // 41: csm.agent.v1.StoreFacts.other_ca:type_name -> csm.agent.v1.OtherCA
-	9,   // 42: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 43: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
-	33,  // 44: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
-	44,  // 45: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
-	38,  // 46: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
-	39,  // 47: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
-	9,   // 48: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 49: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
-	31,  // 50: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
-	9,   // 51: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 52: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
-	31,  // 53: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
-	41,  // 54: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
-	52,  // 55: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	58,  // 56: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
-	45,  // 57: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	71,  // 58: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	43,  // 59: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	42,  // 60: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	65,  // 61: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	14,  // 62: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
-	72,  // 63: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	73,  // 64: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	74,  // 65: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
-	65,  // 66: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	65,  // 67: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	44,  // 68: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	65,  // 69: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	7,   // 70: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	75,  // 71: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
-	65,  // 72: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	7,   // 73: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	65,  // 74: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	65,  // 75: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	30,  // 76: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	30,  // 77: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	65,  // 78: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	30,  // 79: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,   // 80: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	69,  // 81: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	65,  // 82: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	55,  // 83: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	55,  // 84: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	8,   // 85: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	31,  // 86: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	55,  // 87: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	69,  // 88: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	60,  // 89: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	65,  // 90: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	65,  // 91: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	63,  // 92: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	32,  // 93: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	35,  // 94: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	37,  // 95: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	46,  // 96: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	48,  // 97: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	76,  // 98: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
-	50,  // 99: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	53,  // 100: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	56,  // 101: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	59,  // 102: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	77,  // 103: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	78,  // 104: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	62,  // 105: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	79,  // 106: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	80,  // 107: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	81,  // 108: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	34,  // 109: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	36,  // 110: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	40,  // 111: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	47,  // 112: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	49,  // 113: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	82,  // 114: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
-	51,  // 115: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	54,  // 116: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	57,  // 117: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	61,  // 118: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	83,  // 119: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	84,  // 120: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	64,  // 121: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	85,  // 122: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	86,  // 123: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	87,  // 124: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	109, // [109:125] is the sub-list for method output_type
-	93,  // [93:109] is the sub-list for method input_type
-	93,  // [93:93] is the sub-list for extension type_name
-	93,  // [93:93] is the sub-list for extension extendee
-	0,   // [0:93] is the sub-list for field type_name
+	70,  // 33: csm.agent.v1.HealthFacts.keyspaces:type_name -> csm.agent.v1.Keyspaces
+	26,  // 34: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
+	3,   // 35: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
+	1,   // 36: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
+	65,  // 37: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	2,   // 38: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
+	30,  // 39: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
+	44,  // 40: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
+	65,  // 41: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	71,  // 42: csm.agent.v1.StoreFacts.other_ca:type_name -> csm.agent.v1.OtherCA
+	9,   // 43: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 44: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
+	33,  // 45: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
+	44,  // 46: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
+	38,  // 47: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
+	39,  // 48: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
+	9,   // 49: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 50: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
+	31,  // 51: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
+	9,   // 52: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 53: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
+	31,  // 54: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
+	41,  // 55: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
+	52,  // 56: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
+	58,  // 57: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	45,  // 58: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
+	72,  // 59: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	43,  // 60: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	42,  // 61: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	65,  // 62: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	14,  // 63: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
+	73,  // 64: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	74,  // 65: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
+	75,  // 66: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	65,  // 67: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	65,  // 68: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	44,  // 69: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	65,  // 70: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	7,   // 71: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	76,  // 72: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
+	65,  // 73: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	7,   // 74: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	65,  // 75: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	65,  // 76: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	30,  // 77: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	30,  // 78: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	65,  // 79: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	30,  // 80: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 81: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	69,  // 82: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	65,  // 83: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	55,  // 84: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	55,  // 85: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 86: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	31,  // 87: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	55,  // 88: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	69,  // 89: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	60,  // 90: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	65,  // 91: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	65,  // 92: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	63,  // 93: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	32,  // 94: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	35,  // 95: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	37,  // 96: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	46,  // 97: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	48,  // 98: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	77,  // 99: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
+	50,  // 100: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	53,  // 101: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	56,  // 102: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	59,  // 103: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	78,  // 104: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	79,  // 105: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	62,  // 106: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	80,  // 107: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	81,  // 108: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	82,  // 109: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	34,  // 110: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	36,  // 111: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	40,  // 112: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	47,  // 113: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	49,  // 114: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	83,  // 115: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	51,  // 116: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	54,  // 117: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	57,  // 118: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	61,  // 119: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	84,  // 120: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	85,  // 121: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	64,  // 122: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	86,  // 123: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	87,  // 124: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	88,  // 125: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	110, // [110:126] is the sub-list for method output_type
+	94,  // [94:110] is the sub-list for method input_type
+	94,  // [94:94] is the sub-list for extension type_name
+	94,  // [94:94] is the sub-list for extension extendee
+	0,   // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -6378,6 +6421,7 @@ func file_agent_v1_agent_proto_init() {
 	}
 	file_agent_v1_activity_proto_init()
 	file_agent_v1_controllers_proto_init()
+	file_agent_v1_keyspaces_proto_init()
 	file_agent_v1_login_proto_init()
 	file_agent_v1_migration_proto_init()
 	file_agent_v1_observation_proto_init()
