@@ -2,10 +2,12 @@ package cassandra
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"net/netip"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -22,8 +24,18 @@ var ringStates = map[byte]agentv1.RingState{'N': agentv1.RingState_RING_STATE_NO
 // Output without members is an error, because a ring contains at least the queried node.
 func ParseRing(out string) (*agentv1.RingView, error) {
 	v := &agentv1.RingView{Source: "nodetool"}
+	datacenter, hasTokenColumn := "", false
 	for line := range strings.Lines(out) {
-		if m := parseMember(strings.Fields(line)); m != nil {
+		fields := strings.Fields(line)
+		if name, isHeading := strings.CutPrefix(line, "Datacenter:"); isHeading {
+			datacenter = strings.TrimSpace(name)
+		} else if strings.HasPrefix(line, "--") {
+			hasTokenColumn = slices.Contains(fields, "Token") // if each member has one token
+		} else if m, rest := parseMember(fields); m != nil {
+			if hasTokenColumn && len(rest) > 0 {
+				rest = rest[1:]
+			}
+			setPlace(m, datacenter, strings.Join(rest, " "))
 			v.Members = append(v.Members, m)
 		}
 	}
@@ -38,32 +50,50 @@ func ParseRing(out string) (*agentv1.RingView, error) {
 	return v, nil
 }
 
-func parseMember(f []string) *agentv1.RingMember {
+// maxPlaceName is the protocol's limit on the name of a data centre or rack, in bytes.
+const maxPlaceName = 128
+
+// setPlace leaves the place unknown unless both names are whole.
+func setPlace(m *agentv1.RingMember, datacenter, rack string) {
+	isWhole := func(name string) bool {
+		return name != "" && len(name) <= maxPlaceName && utf8.ValidString(name) && !slices.Contains(unplaced, name)
+	}
+	if isWhole(datacenter) && isWhole(rack) {
+		m.Datacenter, m.Rack = datacenter, rack
+	}
+}
+
+// unplaced holds the names that the snitches give to a member that gossip has not placed yet.
+var unplaced = []string{"UNKNOWN_DC", "UNKNOWN_RACK", "UNKNOWN-DC", "UNKNOWN-RACK"}
+
+// parseMember also returns the fields after the host ID.
+func parseMember(f []string) (m *agentv1.RingMember, rest []string) {
 	if len(f) < 3 || len(f[0]) != 2 || !strings.ContainsRune("UD?", rune(f[0][0])) {
-		return nil
+		return nil, nil
 	}
 	state, known := ringStates[f[0][1]]
 	address := parseAddress(f[1])
-	if !known || !address.IsValid() {
-		return nil
+	if !known || !address.Addr().IsValid() {
+		return nil, nil
 	}
-	for _, x := range f[2:] {
+	for i, x := range f[2:] {
 		if id := ParseHostID(x); id != nil {
-			return &agentv1.RingMember{HostId: id, Address: address.AsSlice(), Up: f[0][0] == 'U', State: state}
+			m = &agentv1.RingMember{HostId: id, Address: address.Addr().AsSlice(), Port: uint32(address.Port()), Up: f[0][0] == 'U', State: state}
+			return m, f[i+3:]
 		}
 	}
-	return nil
+	return nil, nil
 }
 
-// parseAddress takes an address with or without a port, as nodetool prints it with -pp.
-func parseAddress(s string) netip.Addr {
+// parseAddress takes an address with or without a port, as nodetool prints it with -pp. Without one, the port is 0.
+func parseAddress(s string) netip.AddrPort {
 	if a, err := netip.ParseAddr(s); err == nil {
-		return a.Unmap().WithZone("")
+		return netip.AddrPortFrom(a.Unmap().WithZone(""), 0)
 	}
 	if ap, err := netip.ParseAddrPort(s); err == nil {
-		return ap.Addr().Unmap().WithZone("")
+		return netip.AddrPortFrom(ap.Addr().Unmap().WithZone(""), ap.Port())
 	}
-	return netip.Addr{}
+	return netip.AddrPort{}
 }
 
 // ParseHostID returns the 16 bytes of a UUID, or nil if s is not one.
@@ -78,14 +108,36 @@ func ParseHostID(s string) []byte {
 	return b
 }
 
-// HostID finds this instance in a view by its address and returns its host ID, or "" if it is not a member.
-func (i *Instance) HostID(v *agentv1.RingView) string {
+// Member finds this instance in a view by its broadcast address. Among several members with that address, the storage port
+// decides. It returns nil if the instance is not a member, or if the view lacks the ports to tell.
+func (i *Instance) Member(v *agentv1.RingView) *agentv1.RingMember {
+	own := cmp.Or(i.Broadcast, i.Listen).Unmap()
+
+	var found []*agentv1.RingMember
 	for _, m := range v.GetMembers() {
-		if a, ok := netip.AddrFromSlice(m.Address); ok && (a == i.Broadcast.Unmap() || !i.Broadcast.IsValid() && a == i.Listen.Unmap()) {
-			return FormatHostID(m.HostId)
+		address, ok := netip.AddrFromSlice(m.Address)
+		if ok && address == own && (m.Port == 0 || m.Port == uint32(i.StoragePort)) {
+			found = append(found, m)
 		}
 	}
-	return ""
+
+	if len(found) != 1 {
+		return nil
+	}
+	return found[0]
+}
+
+// HostID returns the host ID of Member, or "".
+func (i *Instance) HostID(v *agentv1.RingView) string { return FormatHostID(i.Member(v).GetHostId()) }
+
+// Identify sets the host ID in the facts from their view of the ring. The place in that view overrides the one from the files,
+// which most snitches do not read, and Cassandra 6.0 only at its first start.
+func (i *Instance) Identify(f *agentv1.InstanceFacts) {
+	m := i.Member(f.Ring)
+	f.HostId = FormatHostID(m.GetHostId())
+	if m.GetDatacenter() != "" {
+		f.Datacenter, f.Rack = m.Datacenter, m.Rack
+	}
 }
 
 // FormatHostID formats a host ID as a UUID. It returns "" unless b has 16 bytes.

@@ -20,7 +20,7 @@ func ParseSchemaVersions(out string) (map[netip.Addr]string, error) {
 		}
 
 		for member := range strings.SplitSeq(strings.TrimSuffix(list, "]"), ", ") {
-			if address := parseAddress(member); address.IsValid() {
+			if address := parseAddress(member).Addr(); address.IsValid() {
 				versions[address] = version
 			}
 		}

@@ -218,7 +218,7 @@ func onReal(t *testing.T, which ring.Release) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		status, err := r.node.RunNodetool(ctx, "status")
+		status, err := r.node.RunNodetool(ctx, "status", "-pp")
 		if err != nil {
 			t.Fatal(err)
 		}

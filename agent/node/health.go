@@ -306,6 +306,7 @@ func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agent
 		return cmp.Or(first, err)
 	}
 	h.Probes, h.SingleReplica, h.Placement, h.Reason, h.Unprobed = ring.Probes, ring.SingleReplica, ring.Placement, ring.Reason, ring.Unprobed
+	h.Keyspaces = ring.Keyspaces
 	if ring.Reason == "cql-not-granted" && first == nil {
 		first = fault.New(fault.Refused, ring.Reason, "%s", ring.Unprobed)
 	}

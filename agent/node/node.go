@@ -576,7 +576,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 			Message: "Cassandra runs, but not all its ports listen"})
 	}
 	n.addObservation(f)
-	f.HostId = n.inst.HostID(f.Ring)
+	n.inst.Identify(f)
 	f.Links, f.Reload = n.linkFacts(), n.reloadFacts()
 	if n.folder.Copied() {
 		f.Findings = append(f.Findings, &agentv1.Finding{Code: "copied-state", Severity: "error",

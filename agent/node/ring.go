@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -149,7 +150,7 @@ func (n *Node) datacenter() string {
 	if n.ownCert == nil {
 		return ""
 	}
-	return n.ownCert.Datacenter
+	return cmp.Or(n.ownCert.Member(n.ring.view).GetDatacenter(), n.ownCert.Datacenter)
 }
 
 // own returns the agent's region. It is empty until the agent has learnt the controllers' regions.

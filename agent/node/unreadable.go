@@ -29,7 +29,8 @@ func (n *Node) factsWithoutConfig() *agentv1.InstanceFacts {
 	if last := n.ownCert; last != nil {
 		f = last.Facts(!n.presence.Down())
 		f.Internode, f.Client, f.Migration = nil, nil, n.migrationFacts()
-		f.Ring, f.Health, f.Clients, f.HostId = n.ring.view, n.health.facts, n.health.clients, last.HostID(n.ring.view)
+		f.Ring, f.Health, f.Clients = n.ring.view, n.health.facts, n.health.clients
+		last.Identify(f)
 		f.Migration.Proofs, f.Migration.Doors = n.proofFacts(), &agentv1.DoorFacts{Listeners: n.listenerFacts(last)}
 	}
 	if e := fault.From(n.instErr); e != nil {

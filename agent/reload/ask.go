@@ -3,6 +3,7 @@ package reload
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -39,17 +40,20 @@ type question struct {
 // questions lists the read-only commands of the helper. The keys are part of the protocol between agent and helper.
 var questions = map[string]question{
 	"ring":     {"status", func(c Command) []string { return c.Ring }, "ring", "no-ring-command", "ring-unknown"},
+	"ports":    {"status -pp", inPlaceOfStatus("status", "-pp"), "ring", "no-ring-command", "ring-unknown"},
 	"netstats": {"netstats", func(c Command) []string { return c.Netstats }, "netstats", "no-netstats-command", "streams-unknown"},
-	"schema":   {"describecluster", describeCommand, "ring", "no-ring-command", "ring-unknown"},
+	"schema":   {"describecluster", inPlaceOfStatus("describecluster"), "ring", "no-ring-command", "ring-unknown"},
 }
 
-// describeCommand derives `nodetool describecluster` from the operator's own command for `nodetool status`.
-func describeCommand(c Command) []string {
-	last := len(c.Ring) - 1
-	if last < 1 || c.Ring[last] != "status" {
-		return nil
+// inPlaceOfStatus derives another command of nodetool from the operator's own for `nodetool status`.
+func inPlaceOfStatus(words ...string) func(Command) []string {
+	return func(c Command) []string {
+		last := len(c.Ring) - 1
+		if last < 1 || c.Ring[last] != "status" {
+			return nil
+		}
+		return slices.Concat(c.Ring[:last], words)
 	}
-	return append(slices.Clone(c.Ring[:last]), "describecluster")
 }
 
 // command returns the configured command for q, or the reload command with q.word in place of reloadssl.
@@ -61,7 +65,7 @@ func (q question) command(c Command) (Command, error) {
 	case len(own) > 0:
 		out.Path, out.Args, out.Way = own[0], own[1:], ""
 	case n > 0 && c.Args[n-1] == "reloadssl":
-		out.Args = append(slices.Clone(c.Args[:n-1]), q.word)
+		out.Args = append(slices.Clone(c.Args[:n-1]), strings.Fields(q.word)...)
 	default:
 		return out, fault.New(fault.Unavailable, q.missing,
 			"the reload command is not nodetool reloadssl, so it does not tell how to run nodetool %s", q.word).

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -126,61 +125,13 @@ func (t target) ask(ctx context.Context, c *jmx.Conn) (string, error) {
 	case "reloadssl":
 		return "", c.Invoke(ctx, messaging, "reloadSslCertificates")
 	case "status":
-		return status(ctx, c)
+		return t.status(ctx, c)
 	case "netstats":
 		return netstats(ctx, c)
 	case "describecluster":
 		return schemaVersions(ctx, c)
 	}
 	return "", errIndirect
-}
-
-// status prints a line for each member that has a token: up or down, state, address, host id.
-func status(ctx context.Context, c *jmx.Conn) (string, error) {
-	lists := map[string][]string{}
-	for _, name := range []string{"LiveNodes", "UnreachableNodes", "JoiningNodes", "LeavingNodes", "MovingNodes"} {
-		v, err := c.Attribute(ctx, storage, name)
-		if err != nil {
-			return "", err
-		}
-		var known bool
-		if lists[name], known = jmx.Texts(v); !known {
-			return "", errIndirect
-		}
-	}
-	maps := map[string]map[string]string{}
-	for _, name := range []string{"EndpointToHostId", "TokenToEndpointMap"} {
-		v, err := c.Attribute(ctx, storage, name)
-		if err != nil {
-			return "", err
-		}
-		var known bool
-		if maps[name], known = jmx.Pairs(v); !known {
-			return "", errIndirect
-		}
-	}
-	var members []string
-	for _, address := range maps["TokenToEndpointMap"] {
-		members = append(members, address)
-	}
-	slices.Sort(members)
-	var b strings.Builder
-	for _, m := range slices.Compact(members) {
-		in := func(name, is string) string {
-			if slices.Contains(lists[name], m) {
-				return is
-			}
-			return ""
-		}
-		up := first(in("LiveNodes", "U"), in("UnreachableNodes", "D"), "?")
-		state := first(in("JoiningNodes", "J"), in("LeavingNodes", "L"), in("MovingNodes", "M"), "N")
-		fmt.Fprintf(&b, "%s%s  %s  %s\n", up, state, m, maps["EndpointToHostId"][m])
-	}
-	return b.String(), nil
-}
-
-func first(all ...string) string {
-	return all[slices.IndexFunc(all, func(s string) bool { return s != "" })]
 }
 
 // schemaVersions prints a line for each schema version, with its members.

@@ -102,8 +102,18 @@ func (r instanceReloader) Reload(ctx context.Context) (out Output, err error) {
 	return out, err
 }
 
-// Ring implements Lister.
-func (r instanceReloader) Ring(ctx context.Context) (string, error) { return r.ask(ctx, "ring") }
+// Ring implements Lister. It asks nodetool for ports only where they are needed, because DataStax Enterprise lacks that option.
+func (r instanceReloader) Ring(ctx context.Context) (string, error) {
+	status, err := r.ask(ctx, "ring")
+	if err != nil || !sharesAddresses(status) {
+		return status, err
+	}
+
+	if withPorts, err := r.ask(ctx, "ports"); err == nil {
+		return withPorts, nil
+	}
+	return status, nil
+}
 
 // Netstats implements Streamer.
 func (r instanceReloader) Netstats(ctx context.Context) (string, error) {

@@ -162,7 +162,7 @@ func TestCassandraIsAskedWithoutAJVM(t *testing.T) {
 		t.Fatal(err)
 	}
 	for n, want := range []string{"UN", "DN", "UJ", "UL", "UM", "?N"} {
-		if line := fmt.Sprintf("%s  10.0.0.%d  0000000%d-0000-4000-8000-000000000001\n", want, n+1, n+1); !strings.Contains(listed, line) {
+		if line := fmt.Sprintf("%s  10.0.0.%d  0000000%d-0000-4000-8000-000000000001", want, n+1, n+1); !strings.Contains(listed, line) {
 			t.Errorf("no line %q in\n%s", line, listed)
 		}
 	}

@@ -47,7 +47,10 @@ func membersOf(ctx context.Context, r Reader) (ms members, partitioner string, e
 		return ms, "", unread(err, "system.local")
 	}
 	ms.all, partitioner = []*member{{hostID: rows[0].UUID("host_id"), dc: rows[0].Text("data_center")}}, rows[0].Text("partitioner")
-	rows, _, err = r.Query(ctx, `SELECT peer, peer_port, host_id, data_center FROM system.peers_v2`, cql.One, maxMembers)
+	rows, isCut, err := r.Query(ctx, `SELECT peer, peer_port, host_id, data_center FROM system.peers_v2`, cql.One, maxMembers)
+	if isCut {
+		err = fmt.Errorf("it has more than %d rows", maxMembers)
+	}
 	if err != nil {
 		return ms, "", unread(err, "system.peers_v2")
 	}

@@ -26,7 +26,7 @@ const readFor = 4 * time.Second
 const (
 	murmur3     = "Murmur3Partitioner"
 	maxSingle   = 50
-	maxKeyspace = 1000
+	maxKeyspace = 5000
 )
 
 func addressText(b []byte) string {
@@ -54,11 +54,14 @@ func Ring(ctx context.Context, r Reader, tableName string) (*agentv1.HealthFacts
 	if err != nil {
 		return nil, err
 	}
-	keyspaces, _, err := r.Query(ctx, `SELECT keyspace_name, replication FROM system_schema.keyspaces`, cql.One, maxKeyspace)
+	keyspaces, isCut, err := r.Query(ctx, `SELECT keyspace_name, replication FROM system_schema.keyspaces`, cql.One, maxKeyspace)
 	if err != nil {
 		return nil, unread(err, "system_schema.keyspaces")
 	}
-	f.SingleReplica, f.Placement = singleReplica(keyspaces), placementOf(keyspaces)
+	f.SingleReplica, f.Keyspaces = singleReplica(keyspaces), keyspacesOf(keyspaces, isCut)
+	if !isCut {
+		f.Placement = placementOf(keyspaces)
+	}
 	if !strings.HasSuffix(partitioner, murmur3) {
 		f.Reason, f.Unprobed = "partitioner", fmt.Sprintf("ranges of %.100s are not read", partitioner)
 		return f, nil

@@ -120,12 +120,20 @@ func (c *Conn) Close() {
 
 // Invoke calls an operation that takes only strings, and discards its result.
 func (c *Conn) Invoke(ctx context.Context, bean, operation string, arguments ...string) error {
+	_, err := c.Text(ctx, bean, operation, arguments...)
+	return err
+}
+
+// Text calls an operation that takes only strings. It returns "" unless the result is a string.
+func (c *Conn) Text(ctx context.Context, bean, operation string, arguments ...string) (string, error) {
 	values, signature := null(), null()
 	if len(arguments) > 0 {
 		values, signature = marshalled(arguments), texts(slices.Repeat([]string{"java.lang.String"}, len(arguments))...)
 	}
-	_, err := c.call(ctx, c.session, -1, invoke, objectName(bean), text(operation), values, signature, null())
-	return err
+
+	value, err := c.call(ctx, c.session, -1, invoke, objectName(bean), text(operation), values, signature, null())
+	result, _ := value.(string)
+	return result, err
 }
 
 // Attribute reads an attribute: a string, an Object or nil.

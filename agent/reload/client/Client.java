@@ -8,7 +8,10 @@ import java.rmi.registry.LocateRegistry;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
+import javax.management.AttributeNotFoundException;
+import javax.management.JMException;
 import javax.management.MBeanException;
 import javax.management.MBeanServerConnection;
 import javax.management.ObjectName;
@@ -141,16 +144,40 @@ public final class Client {
         }
     }
 
-    /** A line for each member that has a token, as `nodetool status` has it: up or down, state, address, host id. */
+    /** Each member that has a token, under its data centre, as `nodetool status -pp` has it: state, address, host id, rack. */
     private static void status(MBeanServerConnection cassandra, PrintStream out) throws Exception {
         ObjectName service = new ObjectName("org.apache.cassandra.db:type=StorageService");
-        Collection<?> live = (Collection<?>) cassandra.getAttribute(service, "LiveNodes"), dead = (Collection<?>) cassandra.getAttribute(service, "UnreachableNodes"),
-                joining = (Collection<?>) cassandra.getAttribute(service, "JoiningNodes"), leaving = (Collection<?>) cassandra.getAttribute(service, "LeavingNodes"),
-                moving = (Collection<?>) cassandra.getAttribute(service, "MovingNodes");
-        Map<?, ?> ids = (Map<?, ?>) cassandra.getAttribute(service, "EndpointToHostId");
-        for (Object node : new TreeSet<Object>(((Map<?, ?>) cassandra.getAttribute(service, "TokenToEndpointMap")).values())) {
-            String state = joining.contains(node) ? "J" : leaving.contains(node) ? "L" : moving.contains(node) ? "M" : "N";
-            out.println((live.contains(node) ? "U" : dead.contains(node) ? "D" : "?") + state + "  " + node + "  " + ids.get(node));
+        String port = "WithPort";
+        try {
+            cassandra.getAttribute(service, "LiveNodes" + port);
+        } catch (AttributeNotFoundException before4) {
+            port = "";
+        }
+        Map<String, Collection<?>> nodes = new HashMap<>();
+        for (String state : new String[] {"Live", "Unreachable", "Joining", "Leaving", "Moving"}) {
+            nodes.put(state, (Collection<?>) cassandra.getAttribute(service, state + "Nodes" + port));
+        }
+        Map<?, ?> ids = (Map<?, ?>) cassandra.getAttribute(service, "Endpoint" + port + "ToHostId");
+        String last = "";
+        for (Object node : new TreeSet<Object>(((Map<?, ?>) cassandra.getAttribute(service, "TokenToEndpoint" + port + "Map")).values())) {
+            String datacenter = askSnitch(cassandra, "getDatacenter", node);
+            if (!datacenter.equals(last)) {
+                out.println("Datacenter: " + datacenter);
+                last = datacenter;
+            }
+            String up = nodes.get("Live").contains(node) ? "U" : nodes.get("Unreachable").contains(node) ? "D" : "?";
+            String state = nodes.get("Joining").contains(node) ? "J" : nodes.get("Leaving").contains(node) ? "L" : nodes.get("Moving").contains(node) ? "M" : "N";
+            out.println(up + state + "  " + node + "  " + ids.get(node) + "  " + askSnitch(cassandra, "getRack", node));
+        }
+    }
+
+    /** An empty answer means that Cassandra refuses the question; the listing is of use without it. */
+    private static String askSnitch(MBeanServerConnection cassandra, String question, Object node) throws Exception {
+        try {
+            ObjectName snitch = new ObjectName("org.apache.cassandra.db:type=EndpointSnitchInfo");
+            return Objects.toString(cassandra.invoke(snitch, question, new Object[] {node}, new String[] {"java.lang.String"}), "");
+        } catch (JMException | RuntimeException refused) {
+            return "";
         }
     }
 

@@ -12,6 +12,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -23,6 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -217,7 +219,7 @@ func (h *host) Netstats(ctx context.Context) (string, error) {
 
 // survey is what is read over CQL: three replicas of all, each in a rack of its own, nothing under way, and the clients.
 func (h *host) survey(ctx context.Context, f *agentv1.HealthFacts, c *agentv1.ClientFacts) error {
-	f.Source, f.Placement = "cql", &agentv1.Placement{Replicas: 3}
+	f.Source, f.Placement, f.Keyspaces = "cql", &agentv1.Placement{Replicas: 3}, h.ring.keyspaces()
 	c.Seen, c.Encrypted = h.clients(), uint32(2*h.spec.Clients)
 	h.mu.Lock()
 	c.LeafSha256 = bytes.Clone(h.served[:])
@@ -294,19 +296,40 @@ func (r *ring) list() string {
 		return r.status
 	}
 	var b strings.Builder
-	b.WriteString("Datacenter: all\n--  Address  Load  Tokens  Owns  Host ID  Rack\n")
+	b.WriteString("--  Address  Load  Tokens  Owns  Host ID  Rack\n")
+	last := ""
 	for k := range r.Nodes {
 		n := r.First + k
 		h := r.hosts[Address(n).String()]
 		h.mu.Lock()
 		up := h.up
 		h.mu.Unlock()
-		_, rack := r.place(n)
+		datacenter, rack := r.place(n)
+		if datacenter != last {
+			fmt.Fprintf(&b, "Datacenter: %s\n", datacenter)
+			last = datacenter
+		}
 		fmt.Fprintf(&b, "%sN  %s  104.5 KiB  16  ?  00000000-0000-4000-8000-%012x  %s\n",
 			map[bool]string{true: "U", false: "D"}[up], Address(n), n, rack)
 	}
 	r.status, r.listed = b.String(), r.changes
 	return r.status
+}
+
+// keyspaces has three replicas of the data and of the roles in each data centre.
+func (r *ring) keyspaces() *agentv1.Keyspaces {
+	var factors []*agentv1.ReplicationFactor
+	for k := range r.Nodes {
+		datacenter, _ := r.place(r.First + k)
+		if !slices.ContainsFunc(factors, func(f *agentv1.ReplicationFactor) bool { return f.Datacenter == datacenter }) {
+			factors = append(factors, &agentv1.ReplicationFactor{Datacenter: datacenter, Replicas: 3})
+		}
+	}
+
+	return &agentv1.Keyspaces{Groups: []*agentv1.KeyspaceGroup{
+		{Names: []string{"shop"}, Strategy: topology.NetworkTopology, Factors: factors},
+		{Names: []string{topology.AuthKeyspace}, Strategy: topology.NetworkTopology, Factors: factors},
+	}}
 }
 
 // noLinks is a kernel's table without connections.

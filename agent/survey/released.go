@@ -9,9 +9,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// own lists keyspaces that applications do not read. Cassandra ships both with SimpleStrategy, keeps its repair history
-// and traces there, and writes them at ONE.
-var own = []string{"system_distributed", "system_traces"}
+// Controllers of release 1.1 and earlier do not read the keyspaces. This file computes the summary that they read instead.
 
 // placementOf computes how many racks a data centre needs so that no rack holds two replicas of a range. It also lists
 // the keyspaces for which no number is enough. NetworkTopologyStrategy puts each replica in a different rack while it
