@@ -120,7 +120,7 @@ func (s Services) gateways() feature.Feature {
 }
 
 func (s Services) rollout() feature.Feature {
-	return rolloutapi.Feature(rolloutapi.Deps{Rollouts: s.Rollouts, Rotations: s.Rotations, Fleet: s.Fleet, Readiness: s.readiness()})
+	return rolloutapi.Feature(rolloutapi.Deps{Rollouts: s.Rollouts, Fleet: s.Fleet, Readiness: s.readiness()})
 }
 
 func (s Services) rotation() feature.Feature {

@@ -52,7 +52,10 @@ func impactOf(r ring) api.PlanImpact {
 
 	out.Clients = "each one that verifies the nodes must first trust the CA " + cmp.Or(r.CQLCA, resource.Last(r.Cluster.Authority))
 	if n := len(restarts(r)); n > 0 {
-		out.Restarts, out.Outage = fmt.Sprintf("%d, by you, one node at a time", n), "none, if all data has a second replica"
+		out.Restarts, out.Outage = fmt.Sprintf("%d, by you, one node at a time", n), "unknown, because CSM has not read the keyspaces"
+		if rotation := r.Plan.Impact; rotation != nil {
+			out.Outage = cmp.Or(rotation.RestartOutage, out.Outage)
+		}
 	}
 	if rotation := r.Plan.Impact; rotation != nil && rotation.Disrupts {
 		out.Outage = rotation.Outage

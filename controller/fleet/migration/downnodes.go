@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -18,21 +19,16 @@ const (
 
 // noteMissing fills f.missing from the rollouts' gates. It leaves out pods, because Kubernetes stops at one that is not ready.
 func (f *facts) noteMissing() {
-	f.missing, f.missingByRack = map[string]string{}, map[string]map[string]int{}
+	f.missing = map[string]string{}
 	if !f.restartsRacks {
 		return
 	}
 
 	for _, x := range f.rolloutGates {
 		n, isOutage := f.node(x.Node), x.Code == memberDown || x.Code == agentAway
-		if !isOutage || n == nil || f.isPod(x.Node) {
-			continue
+		if isOutage && n != nil && !f.isPod(x.Node) {
+			f.missing[x.Node] = x.Code
 		}
-
-		if f.missing[x.Node] = x.Code; f.missingByRack[n.Datacenter] == nil {
-			f.missingByRack[n.Datacenter] = map[string]int{}
-		}
-		f.missingByRack[n.Datacenter][n.Rack]++
 	}
 }
 
@@ -57,28 +53,31 @@ func (r *run) hasJustRestarted(f facts, node string) bool {
 	return isRecent && isServing(f.node(node))
 }
 
-// sparesQuorum reports whether each keyspace keeps its quorums if a node restarts while another is missing.
-func (r *run) sparesQuorum(f facts, restarting, missing string) bool {
-	a, b := f.node(restarting), f.node(missing)
-	if a.Datacenter == "" || b.Datacenter == "" {
-		return false
-	}
-	if a.Datacenter == b.Datacenter {
-		return a.Rack == b.Rack && r.areRacksSafe(f)
+// blockersOf returns the missing nodes beside which a restart would cost more than the plan has named.
+func (r *run) blockersOf(f facts, node string) map[string]bool {
+	if len(f.missing) == 0 {
+		return nil
 	}
 
-	// QUORUM counts the replicas of all data centres, so each may lack only one.
-	if racks := f.missingByRack[b.Datacenter]; len(racks) > 1 || racks[b.Rack] > 1 && !r.areRacksSafe(f) {
-		return false
+	restart := ring.Restart{Nodes: []ring.Node{f.node(node).Placed()}, UsesLogins: r.usesLogins(f, r.Level), AreRacksSafe: r.areRacksSafe(f)}
+	var missing []ring.Node
+	for i := range f.nodes {
+		n := &f.nodes[i]
+		if f.isMissing(n.Node) {
+			missing = append(missing, n.Placed())
+		}
+		if r.goesByRack(f) && n.Node != node && f.shareRack(n.Node, node) {
+			restart.Nodes = append(restart.Nodes, n.Placed())
+		}
 	}
-	isAuthThin := f.isAuthScattered && r.usesLogins(f, r.Level)
-	return f.placement.KnowsThin && f.placement.Thin == "" && !isAuthThin
+	return f.picture.Blockers(restart, missing)
 }
 
 // isHeldByMissing reports whether a node cannot restart until another is back.
 func (r *run) isHeldByMissing(f facts, node string) bool {
+	blockers := r.blockersOf(f, node)
 	for missing := range f.missing {
-		if !r.hasJustRestarted(f, missing) && !r.sparesQuorum(f, node, missing) {
+		if !r.hasJustRestarted(f, missing) && blockers[missing] {
 			return true
 		}
 	}
@@ -87,9 +86,9 @@ func (r *run) isHeldByMissing(f facts, node string) bool {
 
 // excusedFor returns the nodes that need not be up for a restart of these members, which are of one rack.
 func (r *run) excusedFor(f facts, next []*member) map[string]bool {
-	excused := map[string]bool{}
+	excused, blockers := map[string]bool{}, r.blockersOf(f, next[0].node)
 	for node := range f.missing {
-		if !r.hasJustRestarted(f, node) && r.sparesQuorum(f, next[0].node, node) {
+		if !r.hasJustRestarted(f, node) && !blockers[node] {
 			excused[node] = true
 		}
 	}
@@ -114,11 +113,17 @@ func (r *run) postponeHeld(f facts, order []*member) []*member {
 		return order
 	}
 
+	// The nodes of a rack cost the same, unless they own no token.
+	type kind struct {
+		rack
+		isCoordinator bool
+	}
+
 	var free, held, missing []*member
-	isHeld := map[rack]bool{}
+	isHeld := map[kind]bool{}
 	for _, m := range order {
-		at := f.rackOf(m.node)
-		if _, isJudged := isHeld[at]; !isJudged {
+		at := kind{f.rackOf(m.node), f.ownsNoToken(m.node)}
+		if _, isJudged := isHeld[at]; !isJudged && !f.isMissing(m.node) {
 			isHeld[at] = r.isHeldByMissing(f, m.node)
 		}
 

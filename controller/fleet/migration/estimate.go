@@ -128,11 +128,15 @@ func (r *run) roundsLeft(f facts, width int) (rounds int) {
 
 // waitsForReplicas foresees whether a pass will go one node at a time because of system_auth.
 func (r *run) waitsForReplicas(f facts, pass int) bool {
+	return f.hasWeakAuth && !r.replicatesBefore(pass) && r.usesLogins(f, pass)
+}
+
+// replicatesBefore foresees whether the run will have replicated system_auth when a pass begins. That needs TLS on each CQL port.
+func (r *run) replicatesBefore(pass int) bool {
 	from := max(pass-1, 0)
-	isReplicatedFirst := r.Secure != nil && r.Secure.runs(StageReplication) && !r.anyDiffers(from, from, func(a, _ settings) bool {
+	return r.Secure != nil && r.Secure.runs(StageReplication) && !r.anyDiffers(from, from, func(a, _ settings) bool {
 		return !a.Client.AcceptsTLS()
 	})
-	return f.hasWeakAuth() && !isReplicatedFirst && r.usesLogins(f, pass)
 }
 
 // countRounds foresees fillPlaces for one pass, if all restarts take the same time. Canaries and pods restart singly.

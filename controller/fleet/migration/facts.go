@@ -47,12 +47,11 @@ type facts struct {
 	// width is how many nodes of a rack may restart at once. If the replica placement limits it to 1, whyNarrow says why.
 	width     int
 	whyNarrow string
-	placement ring.Placement
-	// isAuthScattered is true if system_auth has several replicas that ignore racks, and hasLogins if a node reads it.
-	isAuthScattered, hasLogins bool
-	// missing has the code of each host that may not serve its replicas. missingByRack counts them by data centre and rack.
-	missing       map[string]string
-	missingByRack map[string]map[string]int
+	picture   ring.Picture
+	// hasLogins is true if a node reads system_auth, and hasWeakAuth if the loss of one rack can then lock roles out.
+	hasLogins, hasWeakAuth bool
+	// missing has the code of each host that may not serve its replicas.
+	missing map[string]string
 	// datacenterSizes has the size of each node's data centre. stopped counts, by its name, the nodes that do not run there.
 	datacenterSizes, stopped map[string]int
 	// cluster has the protections that the nodes show. required are those that it must keep, with the values of model.
@@ -87,8 +86,10 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 	for i := range f.nodes {
 		f.byName[f.nodes[i].Node] = &f.nodes[i]
 	}
-	f.datacenterSizes = protection.DatacenterSizes(f.nodes)
 	f.hideAuthReads()
+	if err := f.readPicture(ctx, q, s.Cluster); err != nil {
+		return f, err
+	}
 
 	if err := f.readGates(ctx, q, s); err != nil {
 		return f, err
@@ -98,8 +99,7 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 	}
 	f.nameMembers(s.Cluster)
 	f.noteMissing()
-	err = f.readPlacement(ctx, q, s.Cluster)
-	return f, err
+	return f, nil
 }
 
 func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err error) {
@@ -108,7 +108,7 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 		if storesOutOfUse(n) {
 			spec.Aside = append(spec.Aside, n.Node)
 		}
-		if !n.Running && n.Datacenter != "" { // without a name, the size comes from the ring
+		if !n.Running && n.Datacenter != "" && !f.ownsNoToken(n.Node) { // without a name, the size comes from the ring
 			f.stopped[n.Datacenter]++
 		}
 	}

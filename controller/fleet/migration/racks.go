@@ -3,13 +3,12 @@ package migration
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -17,13 +16,8 @@ import (
 
 // With Spec.ByRack, several nodes of one rack restart at once. Each pass begins with one node, and each node that is back adds places.
 
-const (
-	authKeyspace = "system_auth"
-	// safeAuthReplicas lets logins survive a rack, since Cassandra reads roles at LOCAL_QUORUM.
-	safeAuthReplicas = 3
-	// wholeRack is the width of Spec.WholeRacks.
-	wholeRack = math.MaxInt
-)
+// wholeRack is the width of Spec.WholeRacks.
+const wholeRack = math.MaxInt
 
 // A rack is named together with its data centre.
 type rack struct{ datacenter, name string }
@@ -40,32 +34,51 @@ func (f facts) rackOf(node string) rack {
 
 func (f facts) shareRack(a, b string) bool { return f.rackOf(a) == f.rackOf(b) }
 
-// readPlacement judges system_auth apart from the other keyspaces, because it matters only to passes with logins.
-func (f *facts) readPlacement(ctx context.Context, q state.Querier, cluster string) (err error) {
-	if f.placement, err = ring.PlacementOf(ctx, q, cluster); err != nil {
-		return fmt.Errorf("read the placement of %s: %w", cluster, err)
+// readPicture judges system_auth apart from the other keyspaces, because it matters only to passes with logins.
+func (f *facts) readPicture(ctx context.Context, q state.Querier, cluster string) (err error) {
+	if f.picture, err = ring.PictureOf(ctx, q, cluster, f.now); err != nil {
+		return err
 	}
+	f.placeNodes()
 
+	f.hasWeakAuth = f.picture.RackHoldsLogins()
 	f.hasLogins = slices.ContainsFunc(f.nodes, func(n move.Standing) bool {
 		s := cmp.Or(runningSettings(&n), fileSettings(&n))
 		return s != nil && s.HasLogins()
 	})
 
-	others := f.placement
+	data := f.picture
 	if f.restartsRacks {
-		f.isAuthScattered = slices.Contains(others.Scattered, authKeyspace)
-		others.Scattered = slices.DeleteFunc(slices.Clone(others.Scattered), func(name string) bool { return name == authKeyspace })
+		data = data.WithoutLogins()
 	}
-	f.width, f.whyNarrow = rotation.RackWidth(f.nodes, others)
+
+	f.width, f.whyNarrow = ring.RackWidth, data.WhyOneByOne(move.Placed(f.nodes))
+	if f.whyNarrow != "" {
+		f.width = 1
+	}
 	return nil
 }
 
-// hasWeakAuth reports whether the loss of one rack can lock roles out. Older agents report only the worst cases.
-func (f facts) hasWeakAuth() bool {
-	if replicas := f.placement.AuthReplicas; replicas > 0 {
-		return replicas < safeAuthReplicas
+// placeNodes gives each node the place that the ring has for it. Its own agent may be old, or have started beside a stopped Cassandra.
+func (f *facts) placeNodes() {
+	for i := range f.nodes {
+		if at, isPlaced := f.picture.PlaceOf(f.nodes[i].Node); isPlaced && f.asksRing {
+			f.nodes[i].Datacenter, f.nodes[i].Rack = at.Datacenter, at.Rack
+		}
 	}
-	return f.isAuthScattered || slices.Contains(f.health.SingleReplica, authKeyspace)
+
+	owners := slices.DeleteFunc(slices.Clone(f.nodes), func(n move.Standing) bool { return f.ownsNoToken(n.Node) })
+	f.datacenterSizes = protection.DatacenterSizes(owners)
+	for _, n := range f.nodes {
+		if f.ownsNoToken(n.Node) {
+			f.datacenterSizes[n.Node] = f.picture.Size(n.Datacenter)
+		}
+	}
+}
+
+// ownsNoToken is true for a node that only coordinates queries, and for one that has left the ring.
+func (f facts) ownsNoToken(node string) bool {
+	return f.asksRing && f.node(node).Met && f.picture.IsCoordinator(node)
 }
 
 // usesLogins reports whether a node may ask for logins during a pass.
@@ -76,7 +89,7 @@ func (r *run) usesLogins(f facts, pass int) bool {
 
 // areRacksSafe reports whether no client needs two nodes of one rack during the current pass.
 func (r *run) areRacksSafe(f facts) bool {
-	return f.width > 1 && !(f.hasWeakAuth() && r.usesLogins(f, r.Level))
+	return f.width > 1 && !(f.hasWeakAuth && r.usesLogins(f, r.Level))
 }
 
 // widthOf returns the most nodes that a Spec lets restart at once where racks are safe.

@@ -2,6 +2,7 @@ package migration_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -17,10 +19,16 @@ import (
 // inRacks returns a ring to restart. Each word of places, such as "a1", is the data centre and the rack of a node.
 func inRacks(t *testing.T, origin tlschange.Settings, places string) *ring {
 	r := ringOf(t, resttest.Start(statetest.Measured{TB: t}, resttest.Options{}), 0, origin)
+	factors := map[string]bool{}
 	for place := range strings.FieldsSeq(places) {
 		n := r.join(origin)
 		n.Instance.Datacenter, n.Instance.Rack = place[:1], place[1:]
+		n.place = topology.Place{Datacenter: place[:1], Rack: place[1:]}
+		factors[place[:1]+":3"] = true
 	}
+
+	everywhere := strings.Join(slices.Sorted(maps.Keys(factors)), " ")
+	r.keyspaces = map[string]string{"shop": everywhere, "system_auth": everywhere}
 
 	r.spec.Goal = migration.Restart
 	r.placement = &agentv1.Placement{Replicas: 3, AuthReplicas: 3, Thin: new("")}
@@ -115,8 +123,8 @@ func TestRacksWaitUntilSystemAuthIsReplicated(t *testing.T) {
 	withLogins.Authenticator = tlschange.Passwords
 
 	r := byRack(t, withLogins, "a1 a1 a1 a2 a3")
-	r.spec.Goal, r.placement.AuthReplicas, r.nodes[0].Instance.Ring = migration.Secure, 1, nil
-	r.turn()
+	r.spec.Goal, r.keyspaces["system_auth"] = migration.Secure, "1"
+	r.stop()
 
 	plan := r.plan().Impact
 	if want := "one node at a time while logins are on"; !strings.Contains(plan.Restarts, want) {
@@ -128,7 +136,7 @@ func TestRacksWaitUntilSystemAuthIsReplicated(t *testing.T) {
 
 	r.start()
 	r.stuckAt("needs your passwords", "n1 n2 n3 n4 n5")
-	r.placement.AuthReplicas = 3
+	r.keyspaces["system_auth"] = "a:3"
 	r.answer()
 	r.stuckAt("needs your passwords", "n1 n2+n3 n4 n5 n1 n2+n3 n4 n5")
 }
@@ -186,7 +194,7 @@ func TestANewKeyspaceThatIgnoresRacksNarrowsARun(t *testing.T) {
 	r.start()
 	r.until("n2 restarts")
 
-	r.placement.Scattered = []string{"shop"}
+	r.keyspaces["orders"] = "3"
 	r.until(migration.Done)
 	r.restarted("n1 n2 n3 n4 n5 n6")
 }

@@ -40,13 +40,14 @@ const (
 type rules struct {
 	checksPeers, secures, keepsProtections, seesAuthReads, sparesRing, patchesPods, judgesEachRestart bool
 
-	bearsRepairs, watchesTogether, restartsRacks bool
+	bearsRepairs, watchesTogether, restartsRacks, asksRing bool
 }
 
 func readRules(ctx context.Context, q state.Querier) (r rules, err error) {
 	for number, isInForce := range map[int]*bool{schemaPeerGates: &r.checksPeers, schemaSecure: &r.secures, protection.Schema: &r.keepsProtections,
 		schemaLocalLogins: &r.seesAuthReads, ring.SchemaChanges: &r.sparesRing, schemaPatches: &r.patchesPods, schemaEachRestart: &r.judgesEachRestart,
-		ring.SchemaRepairs: &r.bearsRepairs, schemaOneWatch: &r.watchesTogether, schemaRacks: &r.restartsRacks} {
+		ring.SchemaRepairs: &r.bearsRepairs, schemaOneWatch: &r.watchesTogether, schemaRacks: &r.restartsRacks,
+		state.Release12: &r.asksRing} {
 		if *isInForce, err = state.InForce(ctx, q, number); err != nil {
 			return r, fmt.Errorf("read the schema: %w", err)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -47,6 +48,9 @@ type node struct {
 	hintsFor []int
 	// amend changes each answer. It may be nil.
 	amend func()
+	// place is what the snitch says, whatever the agent reports.
+	place       topology.Place
+	ownsNoToken bool
 }
 
 // ring is a real state with scripted agents.
@@ -60,6 +64,8 @@ type ring struct {
 	// strangers are members without an agent.
 	strangers int
 	placement *agentv1.Placement
+	// keyspaces has the replication of each, as keyspacesOf reads it. If it is nil, the agents are those of release 1.1.
+	keyspaces map[string]string
 	// restarts lists the nodes that called their hooks; those of one turn are joined by "+".
 	restarts []string
 }
@@ -160,9 +166,15 @@ func (r *ring) check(n *node, t *agentv1.Target) {
 	for i := range len(r.nodes) + r.strangers {
 		m := member(i)
 		m.Up = i >= len(r.nodes) || !r.nodes[i].down && !r.nodes[i].cutOff
-		n.Instance.Ring.Members = append(n.Instance.Ring.Members, m)
+		if i < len(r.nodes) && r.keyspaces != nil {
+			m.Datacenter, m.Rack = r.nodes[i].place.Datacenter, r.nodes[i].place.Rack
+		}
+		if i >= len(r.nodes) || !r.nodes[i].ownsNoToken {
+			n.Instance.Ring.Members = append(n.Instance.Ring.Members, m)
+		}
 	}
-	n.Instance.Health = &agentv1.HealthFacts{Time: now, Look: t.Look, Placement: r.placement, Works: n.works, Hints: &agentv1.Hints{}}
+	n.Instance.Health = &agentv1.HealthFacts{Time: now, Look: t.Look, Placement: r.placement, Keyspaces: keyspacesOf(r.keyspaces),
+		Works: n.works, Hints: &agentv1.Hints{}}
 	for _, i := range n.hintsFor {
 		n.Instance.Health.Hints.HostIds = append(n.Instance.Health.Hints.HostIds, member(i).HostId)
 	}

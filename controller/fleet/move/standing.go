@@ -10,8 +10,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -109,6 +111,22 @@ func Claimants(ctx context.Context, q state.Querier, cluster string, now time.Ti
 	return state.Collect(ctx, q, state.Text,
 		`SELECT node FROM moves INDEXED BY moves_open WHERE cluster = ? AND state = 'open' AND expires_ms > ? ORDER BY opened`,
 		cluster, now.UnixMilli())
+}
+
+// Placed returns the nodes that have joined, with their places.
+func Placed(all []Standing) []ring.Node {
+	nodes := make([]ring.Node, 0, len(all))
+	for i := range all {
+		if all[i].Incarnation > 0 {
+			nodes = append(nodes, all[i].Placed())
+		}
+	}
+	return nodes
+}
+
+// Placed returns the node with its place.
+func (s *Standing) Placed() ring.Node {
+	return ring.Node{Name: s.Node, Place: topology.Place{Datacenter: s.Datacenter, Rack: s.Rack}}
 }
 
 // StandingOf finds a node in the result of Standings. It returns nil if the node is absent.

@@ -11,7 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/authreads"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/release"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -19,12 +18,10 @@ var loginsNeedBoth = health.Define(health.Kind{Type: "logins-need-both-nodes", S
 	Advice: true, Check: health.CheckCassandra,
 	Doc: "A data centre of two nodes reads roles at a quorum, so it answers no query while one node is down."})
 
-// LoginsNeedQuorum reports whether a Cassandra of this version needs more than one replica to answer a login. Releases before 4.1
-// lack the option, and read one replica.
+// LoginsNeedQuorum reports whether a Cassandra of this version needs more than one replica to answer a login.
 func LoginsNeedQuorum(level, version string) bool {
-	v, known := release.Parse(version)
-	isOld := known && v.Before(release.Release{Major: 4, Minor: 1})
-	return !isOld && level != authreads.OneReplica && level != "ONE"
+	level = authreads.InEffect(level, version)
+	return level != authreads.OneReplica && level != "ONE"
 }
 
 // DatacenterSizes returns, for each node, the number of nodes in its data centre.

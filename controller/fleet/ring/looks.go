@@ -3,6 +3,7 @@ package ring
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"slices"
 	"time"
 
@@ -191,6 +192,8 @@ type healthReport struct {
 	// Cassandra is running.
 	counts bool
 	facts  *agentv1.HealthFacts
+	// keyspaces is the hash of their list. Most reports have the same.
+	keyspaces [sha256.Size]byte
 }
 
 var healthReports = derived.List[healthReport]{Name: "health", Read: readHealthReports,
@@ -208,7 +211,10 @@ func readHealthReports(ctx context.Context, q state.Querier, first, last string)
 		if err := proto.Unmarshal(body, t.facts); err != nil {
 			return t, fault.Wrap(err, fault.Internal, "bad-row", "the ring view of %s cannot be read", t.node)
 		}
-		return t, nil
+
+		list, err := proto.MarshalOptions{Deterministic: true}.Marshal(t.facts.Keyspaces)
+		t.keyspaces = sha256.Sum256(list)
+		return t, err
 	}, `SELECT h.node, h.look, h.health, h.seen_ms, h.incarnation = n.incarnation AND n.running = 1 AND g.state = 'active' AND g.connected = 1
 		FROM ring_health h JOIN nodes n ON n.name = h.node JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE h.node BETWEEN ? AND ? ORDER BY h.node`,
 		first, last)

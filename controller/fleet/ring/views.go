@@ -19,6 +19,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -49,6 +50,8 @@ type Peer struct {
 	Address netip.Addr
 	Up      bool
 	state   agentv1.RingState
+	port    uint16
+	place   topology.Place
 }
 
 // View is the ring as one node's Cassandra sees it.
@@ -71,11 +74,17 @@ type sharedView struct {
 	// roster is the hash of the members' host IDs and addresses. unwell has the host IDs of those that are not up and normal.
 	roster [sha256.Size]byte
 	unwell []string
+	layout layout
 }
+
+// layout is the hash of all in a view that decides where replicas lie. Views that differ only in who is up share it.
+type layout [sha256.Size]byte
 
 func newSharedView(members []Peer) *sharedView {
 	s, roster := &sharedView{members: members, byID: make(map[string]Peer, len(members))}, []byte(nil)
+	places := sha256.New()
 	for _, m := range members {
+		_, _ = fmt.Fprintf(places, "%s %q %t", m.HostID, m.place, m.state == agentv1.RingState_RING_STATE_JOINING) // a hash never fails
 		s.byID[m.HostID] = m
 		roster = append(m.Address.AppendTo(append(roster, m.HostID...)), 0)
 		if !m.Up || m.state != agentv1.RingState_RING_STATE_NORMAL {
@@ -83,7 +92,7 @@ func newSharedView(members []Peer) *sharedView {
 		}
 	}
 
-	s.roster = sha256.Sum256(roster)
+	s.roster, s.layout = sha256.Sum256(roster), layout(places.Sum(nil))
 	return s
 }
 
@@ -323,7 +332,8 @@ func decodePeers(v *agentv1.RingView) []Peer {
 	out := slices.Grow([]Peer(nil), len(v.GetMembers()))
 	for _, m := range v.GetMembers() {
 		a, _ := netip.AddrFromSlice(m.Address)
-		out = append(out, Peer{HostID: hostIDText(m.HostId), Address: a.Unmap(), Up: m.Up, state: m.State})
+		out = append(out, Peer{HostID: hostIDText(m.HostId), Address: a.Unmap(), Up: m.Up, state: m.State,
+			port: uint16(m.Port), place: topology.Place{Datacenter: m.Datacenter, Rack: m.Rack}})
 	}
 	return out
 }

@@ -13,6 +13,8 @@ type PlanImpact struct {
 	Time     string `json:"time" example:"about 18m"`
 	Outage   string `json:"outage" example:"none"`
 	Clients  string `json:"clients" example:"2 must change"`
+	// RestartOutage lets an adoption, which may ask the operator for restarts, name their cost.
+	RestartOutage string `json:"restartOutage,omitempty" doc:"the outage of restarting each node in turn; only in the plan of a rotation"`
 	// Disrupts and AffectsClients let a view mark the lines that need attention.
 	Disrupts       bool `json:"disrupts,omitempty" doc:"some queries can fail"`
 	AffectsClients bool `json:"affectsClients,omitempty" doc:"some clients must change, or may lose access"`

@@ -1,9 +1,14 @@
 package rollout
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // SafeWidth is how many nodes of a rack may move at once, so that at most one replica of any range moves.
@@ -11,6 +16,26 @@ type SafeWidth struct {
 	Nodes int
 	// Why explains a width of one. It is empty if each rack holds one replica.
 	Why string
+}
+
+// SafeWidth returns the width that the ring of a cluster allows now.
+func (r *Rollouts) SafeWidth(ctx context.Context, cluster string) (SafeWidth, error) {
+	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (safe SafeWidth, err error) {
+		nodes, err := move.Standings(ctx, q, cluster, r.clock.Now())
+		if err != nil {
+			return safe, fmt.Errorf("read the nodes of %s: %w", cluster, err)
+		}
+		picture, err := ring.PictureOf(ctx, q, cluster, r.clock.Now())
+		if err != nil {
+			return safe, err
+		}
+
+		if why := picture.WhyOneByOne(move.Placed(nodes)); why != "" {
+			return SafeWidth{Nodes: 1, Why: why}, nil
+		}
+		safe.Nodes, err = ring.WidthOf(ctx, q, len(nodes))
+		return safe, err
+	})
 }
 
 // replicaRisk says why this width can move two replicas of a range at once, or returns "".

@@ -42,7 +42,7 @@ func bytesPerMove(t *testing.T, size int) map[phases.Phase]uint64 {
 func TestTheWavesOfALargeRingAreWiderAfterTheUpgrade(t *testing.T) {
 	rotation.MoveOneIn(t, 1)
 	w := emptyWorld(statetest.Measured{TB: t}, statetest.Released, "", rotation.Rollouts{}, algorithm.P384)
-	w.racks, w.placement = 3, &agentv1.Placement{Replicas: 3}
+	w.racks, w.keyspaces = 3, shopWith(3)
 	w.grow(18)
 	r := w.start(young)
 	widthIn := func(phase phases.Phase) int {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -135,16 +135,7 @@ func (v View) relaxations() (out []Relaxation) {
 }
 
 // wideTrust is how many nodes get anchors at once in an emergency. Added trust cannot break a connection.
-const wideTrust = 64
-
-// emergencyWidth returns how many nodes of a rack may get a leaf at once in an emergency, regardless of replicas. It is one
-// unless every data centre has enough racks.
-func emergencyWidth(nodes []move.Standing) int {
-	if fewest, _, _ := countRacks(nodes); fewest < fewestRacks {
-		return 1
-	}
-	return wideLeaf
-}
+const wideTrust = ring.MaxWidth
 
 // waveWidth returns how many nodes the waves of a kind move at once, or 0 for the default.
 func (v View) waveWidth(kind string) int {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
@@ -94,69 +93,16 @@ func TestDecisionsOfAnEmergency(t *testing.T) {
 	}
 }
 
-func TestLeavesGoWideWithinARackOnlyWhereOthersAreAQuorum(t *testing.T) {
+func TestOnlyAnEmergencySetsTheWidthOfItsWaves(t *testing.T) {
 	t.Parallel()
-	at := func(places ...string) (out []move.Standing) {
-		for _, p := range places {
-			dc, rack := p[:1], p[1:]
-			out = append(out, move.Standing{Incarnation: 1, Datacenter: dc, Rack: rack})
-		}
-		return out
-	}
-	tests := []struct {
-		name  string
-		nodes []move.Standing
-		want  int
-	}{
-		{"three racks in each data centre", at("a1", "a2", "a3", "b1", "b2", "b3", "b3"), wideLeaf},
-		{"one rack", at("a1", "a1", "a1"), 1},
-		{"one data centre has two racks", at("a1", "a2", "a3", "b1", "b2"), 1},
-		{"a rack is not known", at("a1", "a2", "a3", "a"), 1},
-		{"a node that never joined says nothing", append(at("a1", "a2", "a3"), move.Standing{}), wideLeaf},
-	}
-	for _, tt := range tests {
-		if got := emergencyWidth(tt.nodes); got != tt.want {
-			t.Errorf("%s: %d, want %d", tt.name, got, tt.want)
-		}
-	}
 	v := emergency(phases.Reissue)
-	v.Wide = wideLeaf
-	if v.waveWidth(waveTrust) != wideTrust || v.waveWidth(waveLeaf) != wideLeaf || v.waveWidth(waveShrink) != wideLeaf ||
-		v.waveWidth(waveRenew) != wideLeaf {
+	v.Wide = ring.RackWidth
+	if v.waveWidth(waveTrust) != wideTrust || v.waveWidth(waveLeaf) != ring.RackWidth || v.waveWidth(waveShrink) != ring.RackWidth ||
+		v.waveWidth(waveRenew) != ring.RackWidth {
 		t.Errorf("widths %d %d %d", v.waveWidth(waveTrust), v.waveWidth(waveLeaf), v.waveWidth(waveShrink))
 	}
 	if v.Emergency = false; v.waveWidth(waveTrust) != 0 {
 		t.Error("wide in peace")
-	}
-}
-
-func TestWithoutAnEmergencyReplicasDecideHowManyOfARackGoAtOnce(t *testing.T) {
-	var nodes []move.Standing
-	for _, rack := range []string{"1", "2", "3", "3"} {
-		nodes = append(nodes, move.Standing{Node: "n" + rack, Incarnation: 1, Datacenter: "a", Rack: rack})
-	}
-	tests := []struct {
-		name  string
-		nodes []move.Standing
-		p     ring.Placement
-		want  int
-		why   string
-	}{
-		{"a replica in each rack", nodes, ring.Placement{Replicas: 3}, wideLeaf, ""},
-		{"one replica of all", nodes, ring.Placement{Replicas: 1}, wideLeaf, ""},
-		{"more replicas than racks", nodes, ring.Placement{Replicas: 4}, 1,
-			"a has 3 racks, and 4 are needed so that each holds one replica"},
-		{"replicas that stand anywhere", nodes, ring.Placement{Replicas: 3, Scattered: []string{"shop"}}, 1,
-			"replicas are placed without regard to racks in shop"},
-		{"no node has reported", nodes, ring.Placement{}, 1, "no agent has read over CQL how replicas are placed"},
-		{"two racks", nodes[:2], ring.Placement{Replicas: 2}, 1, "a has 2 racks, and 3 are needed so that each holds one replica"},
-		{"a rack that is not known", append(nodes[:4:4], move.Standing{Node: "n5", Incarnation: 1}),
-			ring.Placement{Replicas: 3}, 1, "the rack of n5 is not known"},
-	}
-	for _, tt := range tests {
-		if got, why := maxParallelNodes(tt.nodes, tt.p); got != tt.want || why != tt.why {
-			t.Errorf("%s: %d %q, want %d %q", tt.name, got, why, tt.want, tt.why)
-		}
 	}
 }
 

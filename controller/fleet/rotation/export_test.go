@@ -6,6 +6,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -33,7 +34,7 @@ func GuardWithout(gate string) MoveGuard { return MoveGuard{All().Without(gate)}
 
 // MoveOneIn sets the share of a large ring that moves at once, until the test ends.
 func MoveOneIn(t testing.TB, n int) {
-	was := nodesPerMove
-	nodesPerMove = n
-	t.Cleanup(func() { nodesPerMove = was })
+	was := ring.NodesPerMove
+	ring.NodesPerMove = n
+	t.Cleanup(func() { ring.NodesPerMove = was })
 }

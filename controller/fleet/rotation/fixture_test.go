@@ -65,7 +65,7 @@ type world struct {
 	cql         bool            // nodes serve applications over TLS
 	emergency   bool            // rotations are emergencies, but for what keep names
 	keep        []string
-	placement   *agentv1.Placement
+	keyspaces   *agentv1.Keyspaces
 	racks       int // 0: each node stands in one of its own
 }
 
@@ -236,6 +236,12 @@ func (w *world) rack(node string, number int) string {
 	return fmt.Sprint("r", number%w.racks)
 }
 
+// shopWith returns a keyspace with so many replicas in dc1.
+func shopWith(replicas uint32) *agentv1.Keyspaces {
+	return &agentv1.Keyspaces{Groups: []*agentv1.KeyspaceGroup{{Names: []string{"shop"}, Strategy: "NetworkTopologyStrategy",
+		Factors: []*agentv1.ReplicationFactor{{Datacenter: "dc1", Replicas: replicas}}}}}
+}
+
 // gossip lets every running node report the ring as it is.
 func (w *world) gossip() {
 	w.t.Helper()
@@ -247,14 +253,14 @@ func (w *world) gossip() {
 		}
 		v.Members = append(v.Members,
 			&agentv1.RingMember{HostId: m.id, Address: []byte{10, 0, byte((i + 1) >> 8), byte(i + 1)}, Up: !w.down[m.name],
-				State: agentv1.RingState_RING_STATE_NORMAL})
+				State: agentv1.RingState_RING_STATE_NORMAL, Datacenter: m.instance.Datacenter, Rack: m.instance.Rack})
 	}
 	for _, m := range w.nodes {
 		if m.instance.Running = !w.down[m.name]; m.instance.Running {
 			m.instance.Ring = v
 		}
-		if w.placement != nil {
-			m.instance.Health = &agentv1.HealthFacts{Placement: w.placement}
+		if w.keyspaces != nil {
+			m.instance.Health = &agentv1.HealthFacts{Keyspaces: w.keyspaces}
 		}
 		w.must(m.report())
 	}

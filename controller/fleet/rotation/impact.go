@@ -13,9 +13,10 @@ func (p RotationPlan) Impact() rollout.PlanImpact {
 	if slices.ContainsFunc(p.Relaxed, func(r Relaxation) bool { return r.Code == relaxByHand }) {
 		out = rollout.NoRestart("a round through all nodes for each phase; it retires the old CA without waiting for you")
 	}
+	out.RestartOutage = p.restartOutage.Text
 	if p.restarts > 0 {
 		out.Restarts = fmt.Sprintf("%d, by you, before the retire: the agents cannot close old internode connections", p.restarts)
-		out.Outage = "none, if all data has a second replica and drivers know several nodes"
+		out.Outage, out.Disrupts = p.restartOutage.Text, p.restartOutage.Disrupts
 	}
 	if p.undrained > 0 {
 		const text = "some queries can time out, because %d of %d nodes may reset internode connections without draining them"

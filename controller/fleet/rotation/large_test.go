@@ -24,7 +24,7 @@ func BenchmarkARotation(b *testing.B) {
 	for _, size := range []int{60, 240, 1000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
 			w := newWorldWith(b, 0, "", rotation.Rollouts{})
-			w.racks, w.placement = 3, &agentv1.Placement{Replicas: 3}
+			w.racks, w.keyspaces = 3, shopWith(3)
 			w.grow(size)
 			for b.Loop() {
 				took := w.rotate(w.start(young), func(_ phases.Phase, m *member) error { return m.move() })

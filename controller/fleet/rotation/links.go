@@ -89,14 +89,10 @@ func (s *viewLoader) addStages(v *View) error {
 
 // rackWidth returns how many nodes of a rack hold different data.
 func (s *viewLoader) rackWidth() (int, error) {
-	placement, err := ring.PlacementOf(s.ctx, s.q, s.r.cluster)
-	if err != nil {
-		return 1, err
-	}
-	if width, _ := maxParallelNodes(s.standings, placement); width == 1 {
+	if s.picture.WhyOneByOne(move.Placed(s.standings)) != "" {
 		return 1, nil
 	}
-	return ringWidth(s.ctx, s.q, s.standings)
+	return ring.WidthOf(s.ctx, s.q, len(s.standings))
 }
 
 // setStage counts only a request since the index at which the phase began.

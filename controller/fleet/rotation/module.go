@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -81,7 +82,7 @@ func (m machine) module() state.Module {
 			{Number: schemaRackWide, Opens: "rotations that change several nodes of a rack at once"},
 			{Number: schemaCatchUp, Opens: "rotations that renew a node which missed an earlier one"},
 			{Number: schemaTrustByReload, Opens: "take-overs of rings whose internode port asks for no certificate"},
-			{Number: schemaWideRings, Opens: "wider waves in rotations of rings with more than 512 nodes"},
+			{Number: ring.SchemaWideRings, Opens: "wider waves in rotations of rings with more than 512 nodes"},
 			{Number: schemaOwnSessions, Opens: "rotations that do not wait for the controllers' own CQL sessions"},
 			{Number: schemaRestartChoice, Opens: "rotations that leave old connections to a rolling restart"},
 			{Number: bundle.SchemaReplaced, Opens: "rotations that go on once an application uses its renewed bundle"},

@@ -56,15 +56,11 @@ func (s *viewLoader) planNotes(v View) ([]string, error) {
 	}
 	out = append(out, weaker...)
 	if !v.relaxes(relaxWidth) {
-		p, err := ring.PlacementOf(s.ctx, s.q, s.r.cluster)
+		pace, err := s.paceNote()
 		if err != nil {
 			return nil, err
 		}
-		width, err := ringWidth(s.ctx, s.q, s.standings)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, paceNote(s.standings, p, width))
+		out = append(out, pace)
 	}
 	return out, nil
 }

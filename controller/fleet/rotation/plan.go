@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
@@ -47,6 +48,8 @@ type RotationPlan struct {
 	undrained int
 	// restarts counts the members whose agents cannot close a connection at all. Apply does not read it.
 	restarts int
+	// restartOutage is what restarting each node in turn would cost. Apply does not read it.
+	restartOutage rollout.Outage
 }
 
 // PlanMember is a member of the ring at the time of planning.
@@ -153,6 +156,7 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 		return p, draft, err
 	}
 	p = describePlan(c, draft, v)
+	p.restartOutage = rollout.RestartOutage(s.picture, s.standings)
 	if p.Notes, err = s.planNotes(v); err != nil {
 		return p, draft, err
 	}

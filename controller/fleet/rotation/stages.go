@@ -138,7 +138,7 @@ func (v View) nextToRedial(due, open []Member) []Member {
 
 func (v View) redialWidth() int {
 	if v.sweepsAtOnce() {
-		return max(v.RackWidth, wideLeaf)
+		return max(v.RackWidth, ring.RackWidth)
 	}
 	return max(v.RackWidth, 1)
 }

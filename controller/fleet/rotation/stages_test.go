@@ -13,7 +13,7 @@ import (
 
 // stagedRing has two data centres with three racks each, and old connections on every member.
 func stagedRing(nodes int) View {
-	v := View{Phase: phases.Reissued, RackWidth: wideLeaf, Racks: 6}
+	v := View{Phase: phases.Reissued, RackWidth: ring.RackWidth, Racks: 6}
 	for i := range nodes {
 		name := fmt.Sprint("n", i)
 		v.Members = append(v.Members, Member{Name: name, Node: name, Address: fmt.Sprintf("10.0.%d.%d", i/250, i%250+1), Active: true, Up: true,
@@ -67,7 +67,7 @@ func TestARoutineRotationRedialsOnePeerInEachDatacenter(t *testing.T) {
 	}
 
 	v = closeAll(t, v, func(stage ring.LinkStage, asked []Member) {
-		if limit := min(wideLeaf, max(redialled, 1)); stage != ring.Redial || len(inRackOf(asked[0], asked)) > limit {
+		if limit := min(ring.RackWidth, max(redialled, 1)); stage != ring.Redial || len(inRackOf(asked[0], asked)) > limit {
 			t.Fatalf("got stage %d for %d members, want a redial of at most %d", stage, len(asked), limit)
 		}
 		redialled += len(inRackOf(asked[0], asked))
@@ -197,7 +197,7 @@ func TestThePlanEstimatesTheRedialsAndTheSweep(t *testing.T) {
 	}{
 		"1,000 nodes in nine racks":   {1000, 3, 9, 31, "5 minutes", "4 minutes"},
 		"the same, placement unknown": {1000, 3, 9, 1, "8 minutes", "9 seconds"},
-		"a rack for each node":        {20, 1, 20, wideLeaf, "90 seconds", "20 minutes"},
+		"a rack for each node":        {20, 1, 20, ring.RackWidth, "90 seconds", "20 minutes"},
 	} {
 		v := asEmergency(stagedRing(c.nodes))
 		v.Racks, v.RackWidth = c.racks, c.width

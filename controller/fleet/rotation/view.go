@@ -36,6 +36,7 @@ type viewLoader struct {
 	issuers map[string]string
 	// loadStores caches the nodes in standings, and its result in stored.
 	standings []move.Standing
+	picture   ring.Picture
 	stored    map[string][]Store
 }
 
@@ -82,8 +83,13 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 		return v, err
 	}
 
-	if v.Wide = emergencyWidth(s.standings); v.Wide > 1 {
-		if v.Wide, err = ringWidth(s.ctx, s.q, s.standings); err != nil {
+	if s.picture, err = ring.PictureOf(s.ctx, s.q, s.r.cluster, s.now); err != nil {
+		return v, err
+	}
+
+	// An emergency goes by rack whatever the keyspaces are.
+	if v.Wide = 1; s.picture.HasThreeRacks(move.Placed(s.standings)) {
+		if v.Wide, err = ring.WidthOf(s.ctx, s.q, len(s.standings)); err != nil {
 			return v, err
 		}
 	}

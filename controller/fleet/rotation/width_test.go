@@ -63,7 +63,7 @@ func (w *world) lookAgain() {
 	w.t.Helper()
 	if look := w.nodes[0].target().Look; look > w.nodes[0].instance.Health.GetLook() {
 		for _, m := range w.nodes {
-			m.instance.Health = &agentv1.HealthFacts{Placement: w.placement, Look: look}
+			m.instance.Health = &agentv1.HealthFacts{Keyspaces: w.keyspaces, Look: look}
 			w.must(m.report())
 		}
 	}
@@ -72,7 +72,7 @@ func (w *world) lookAgain() {
 func TestLeavesGoToSeveralNodesOfARackWhereNoTwoHoldTheSameData(t *testing.T) {
 	t.Parallel()
 	w := newWorldWith(t, 0, "", rotation.Rollouts{})
-	w.racks, w.placement = 3, &agentv1.Placement{Replicas: 3}
+	w.racks, w.keyspaces = 3, shopWith(3)
 	w.grow(9)
 	if most := w.together(w.start(young)); most[phases.Reissue] != 3 || most[phases.Retire] != 3 {
 		t.Errorf("at once: %v, want the whole rack", most)
@@ -83,13 +83,13 @@ func TestARenewalIsToldTheWidthOfARotation(t *testing.T) {
 	t.Parallel()
 	for replicas, want := range map[uint32]rollout.SafeWidth{
 		3: {Nodes: 16},
-		4: {Nodes: 1, Why: "dc1 has 3 racks, and 4 are needed so that each holds one replica"},
+		4: {Nodes: 1, Why: "the rack dc1/r0 can hold several replicas of shop, so QUORUM fails without it"},
 	} {
 		w := newWorld(t, 0)
-		w.racks, w.placement = 3, &agentv1.Placement{Replicas: replicas}
-		w.grow(3)
+		w.racks, w.keyspaces = 3, shopWith(replicas)
+		w.grow(6)
 
-		got, err := w.rotations.SafeWidth(ctx, cluster)
+		got, err := rollout.New(w.log.Store, w.log, w.log.Clock).SafeWidth(ctx, cluster)
 		w.must(err)
 		if got != want {
 			t.Errorf("%d replicas: got %+v, want %+v", replicas, got, want)

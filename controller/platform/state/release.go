@@ -4,4 +4,5 @@ package state
 // that one finalization opens them all.
 const Release12 = 10200
 
-var release12 = Alteration{Number: Release12, Opens: "a write needs no extra round trip to prove that its caller still has access"}
+var release12 = Alteration{Number: Release12,
+	Opens: "restarts and rotations follow the racks and keyspaces of the running ring, and writes need one round trip less"}

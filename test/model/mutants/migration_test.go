@@ -28,6 +28,9 @@ const (
 	migrationWayBack  = "controller/fleet/migration/wayback.go"
 	migrationWeakened = "controller/fleet/migration/weakened.go"
 	migrationWitness  = "controller/fleet/migration/witnesses.go"
+
+	ringReleased = "controller/fleet/ring/released.go"
+	ringTogether = "controller/fleet/ring/together.go"
 )
 
 // openAt opens a gate at one moment.
@@ -127,14 +130,15 @@ var migrationMutants = []mutant{
 	{migrationWitness, "[]uint64{s.Look, s.WitnessLook}", "[]uint64{s.WitnessLook}"},
 
 	// Racks, and nodes that are down.
-	neverFalse(migrationRacks, "!(f.hasWeakAuth() && r.usesLogins(f, r.Level))"),
+	neverFalse(migrationRacks, "!(f.hasWeakAuth && r.usesLogins(f, r.Level))"),
 	neverFalse(migrationRacks, "seeds == 0 || left > 0 || isAlone"),
 	neverTrue(migrationRacks, "len(next) >= places"),
 	neverTrue(migrationRestarts, "single != nil && r.hasPermit()"),
-	neverFalse(migrationDown, "a.Rack == b.Rack"),
-	neverFalse(migrationDown, "f.placement.KnowsThin"),
-	neverFalse(migrationDown, `f.placement.Thin == ""`),
-	neverTrue(migrationDown, "len(racks) > 1 || racks[b.Rack] > 1 && !r.areRacksSafe(f)"),
+	neverFalse(ringReleased, "at.Rack == missing.Rack"),
+	neverFalse(ringReleased, `s.thin == ""`),
+	neverTrue(ringReleased, "len(racks) > 1 || racks[missing.Rack] > 1 && !r.AreRacksSafe"),
+	neverTrue(ringTogether, "!p.Usual().Added(stopping, down).IsNone()"),
+	neverFalse(ringTogether, "p.WithoutLogins().Added(stopping, down).IsNone()"),
 	neverTrue(migrationDown, "isRecent && isServing(f.node(node))"),
 	neverFalse(migrationDown, "f.isDown(m.node) && isPrepared"),
 	neverFalse(migrationDown, "isCanary(m) || !isCanary(down)"),

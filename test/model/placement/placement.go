@@ -176,3 +176,18 @@ func (r *Ring) At(token int64) Range {
 func (r *Ring) Serves(level cql.Consistency, dc string) bool {
 	return !slices.ContainsFunc(r.ranges, func(x Range) bool { return !r.Answers(x, level, dc) })
 }
+
+// FailsWithout reports whether some range that is answered now would not be without the node with this index.
+func (r *Ring) FailsWithout(node int, level cql.Consistency, dc string) bool {
+	n := r.Nodes[node]
+	was := n.Down
+	defer func() { n.Down = was }()
+
+	return slices.ContainsFunc(r.ranges, func(x Range) bool {
+		n.Down = was
+		isAnswered := r.Answers(x, level, dc)
+
+		n.Down = true
+		return isAnswered && !r.Answers(x, level, dc)
+	})
+}

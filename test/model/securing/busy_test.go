@@ -10,7 +10,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// This file has what makes a ring busy: replicas in racks, repairs, hints and nodes that stay down.
+// This file has what makes a ring busy: repairs, hints and nodes that stay down.
 
 const (
 	// hintsTake is how long the peers need to deliver their hints to a node that is back.
@@ -78,20 +78,6 @@ func (w *world) deliverHints() {
 	})
 }
 
-// placement is that of a keyspace with up to three replicas in each data centre.
-func (w *world) placement() *agentv1.Placement {
-	p := &agentv1.Placement{Replicas: 3, AuthReplicas: 1, Thin: new("")}
-	if w.isReplicated {
-		p.AuthReplicas = 3
-	}
-	if w.isThin() {
-		*p.Thin = "shop"
-	}
-	return p
-}
-
-func (w *world) isThin() bool { return len(w.sizes) > 1 && slices.Min(w.sizes) < 3 }
-
 // stopForLong stops the last node that runs, for longer than any time limit. Its agent may go with it, as when a host is switched off.
 func (w *world) stopForLong(withAgent bool) {
 	running := w.runningHosts()
@@ -124,16 +110,12 @@ func (w *world) keepDown(h *host) {
 	})
 }
 
-// whyQuorumLost says why a node must not restart while another is down, or returns "".
-func (w *world) whyQuorumLost(h, down *host) string {
+// whyNotBeside says why a node must not restart while another is down, apart from the replicas of the data. Otherwise it returns "".
+func (w *world) whyNotBeside(h, down *host) string {
 	switch {
-	case down.datacenter != h.datacenter && w.isThin():
-		return "QUORUM needs one of them"
-	case down.datacenter == h.datacenter && down.rack != h.rack:
-		return "they are of two racks"
 	case down.restart == nil || down.isBroken:
 		return ""
-	case !w.operator.spec.ByRack || down.datacenter != h.datacenter:
+	case !w.operator.spec.ByRack || down.datacenter != h.datacenter || down.rack != h.rack:
 		return "both restart for CSM"
 	case !w.isReplicated && (h.running.HasLogins() || down.restart.before.HasLogins()):
 		return "system_auth has one replica"

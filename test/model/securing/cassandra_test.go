@@ -49,6 +49,8 @@ type host struct {
 	isLost, hasLeft bool
 	// isKeptDown means that the operator cannot start Cassandra yet.
 	isKeptDown bool
+	// ownsNoToken means that the node only coordinates queries.
+	ownsNoToken bool
 }
 
 // A restartOrder is what was true when CSM asked for a restart.

@@ -90,14 +90,11 @@ func (w *world) judgeRestart(h *host) {
 	isNews := func(x *host) bool {
 		return x.running == nil && x.restart == nil && x.downSince >= h.agent.permitted-startTurns
 	}
-	peers := w.membersOf(h.datacenter)
-	if len(peers) < 3 && !w.acceptsOutage && !slices.ContainsFunc(w.hosts, isNews) {
-		w.failf("%s restarts in a data centre of %d, and the plan has named no outage", h.name, len(peers))
-	}
+	w.judgeReplicas(h, isNews)
 
 	for _, other := range w.members() {
 		if other.running == nil && !isNews(other) {
-			if why := w.whyQuorumLost(h, other); why != "" {
+			if why := w.whyNotBeside(h, other); why != "" {
 				w.failf("%s restarts while %s is down, although %s", h.name, other.name, why)
 			}
 		}

@@ -41,7 +41,7 @@ func instanceFacts(h *host) *agentv1.InstanceFacts {
 	facts := &agentv1.InstanceFacts{ClusterName: "ring", Datacenter: h.datacenter, Rack: h.rack, CassandraVersion: "5.0.8",
 		ListenAddress: h.address(), BroadcastAddress: h.address(), LinkSources: []string{h.address()}, StoragePort: 7000, NativePort: 9042,
 		Running: h.running != nil}
-	if h.starts > 0 {
+	if h.starts > 0 && !h.ownsNoToken {
 		facts.HostId = fmt.Sprintf("00000000-0000-0000-0000-%012x", h.number)
 	}
 	return facts
@@ -176,9 +176,9 @@ func (w *world) viewOf(h *host) *agentv1.RingView {
 	}
 
 	view := &agentv1.RingView{Source: "nodetool"}
-	for _, m := range w.members() {
+	for _, m := range w.owners() {
 		view.Members = append(view.Members, &agentv1.RingMember{HostId: m.hostID(), Address: m.addressBytes(), Up: canLink(h, m),
-			State: agentv1.RingState_RING_STATE_NORMAL})
+			State: agentv1.RingState_RING_STATE_NORMAL, Datacenter: m.datacenter, Rack: m.rack})
 	}
 
 	if w.views == nil {
@@ -212,7 +212,7 @@ func (w *world) clientsOf(h *host) []*client {
 func (w *world) checkHealth(h *host) health {
 	look, now := h.agent.target.GetLook(), timestamppb.New(w.now())
 	out := health{look: look, process: h.process.ID, listed: w.clientsOf(h), links: w.checkLinks(h), watched: w.now(), relisted: w.now(),
-		facts:   &agentv1.HealthFacts{Time: now, Look: look, Placement: w.placement()},
+		facts:   &agentv1.HealthFacts{Time: now, Look: look, Placement: w.summary(), Keyspaces: w.keyspaces()},
 		clients: &agentv1.ClientFacts{Time: now}}
 	if h.running == nil {
 		out.clients.Unseen = "Cassandra is not running"

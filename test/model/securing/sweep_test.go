@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
+	"github.com/cassandra-security-manager/csm/test/model/placement"
 )
 
 var (
@@ -26,7 +27,11 @@ type run struct {
 	name string
 	// sizes has the number of nodes in each data centre.
 	sizes []int
-	spec  migration.Spec
+	// racks has a letter for the rack of each node of a data centre, and a capital for a node without tokens. The default is abcabc...
+	racks string
+	// data is the replication of the application's keyspace. The default is up to three replicas in each data centre.
+	data placement.Keyspace
+	spec migration.Spec
 	// hasLogins means that the ring asks for passwords from the start.
 	hasLogins bool
 	// byHand means that the operator edits the files and restarts the nodes.
@@ -73,6 +78,12 @@ var runs = []run{
 	{name: "restart-by-rack", sizes: []int{6}, spec: migration.Spec{Goal: migration.Restart, ByRack: true}},
 	{name: "by-rack", sizes: []int{9}, spec: byRack(false), seeds: []string{"n2", "n5"}, cost: 4},
 	{name: "whole-racks", sizes: []int{6, 6}, spec: byRack(true), seeds: []string{"n1", "n2", "n7"}, hasLogins: true, cost: 12},
+	{name: "rack-without-data", sizes: []int{4}, racks: "Cabb", spec: goal(migration.Restart)},
+	{name: "uneven-racks", sizes: []int{7}, racks: "aaaabcc", spec: migration.Spec{Goal: migration.Restart, ByRack: true}},
+	{name: "more-replicas-than-racks", sizes: []int{7}, racks: "aabbccc", data: byDatacenter(4), spec: goal(migration.Restart)},
+	{name: "more-replicas-than-nodes", sizes: []int{3, 2}, data: byDatacenter(3, 3), spec: goal(migration.Restart)},
+	{name: "simple-strategy", sizes: []int{6}, data: simple(3), spec: goal(migration.Restart)},
+	{name: "transient-replicas", sizes: []int{3, 3}, data: transient(), spec: goal(migration.Restart)},
 	{name: "unfinalized", sizes: []int{2}, spec: goal(migration.Secure), schema: schemaOfRelease1},
 }
 
@@ -105,6 +116,9 @@ var quickCases = map[string][]string{
 	"mutual-tls": {"late-client", "remove"},
 
 	"restart-by-rack": {"long-outage", "stuck-hints"},
+
+	"rack-without-data": {"long-outage"},
+	"simple-strategy":   {"long-outage"},
 }
 
 const quickStride = 14

@@ -21,6 +21,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/test/model/placement"
 )
 
 const (
@@ -57,6 +58,9 @@ type world struct {
 	roles    map[string]role
 	// isReplicated is true once system_auth has its replicas, and isConnected once CSM has a login.
 	isReplicated, isConnected, isFrozen bool
+	// replicas places the data, for as long as the ring has the owners of replicasOn.
+	replicas   *placement.Ring
+	replicasOn []*host
 	// views has what nodes with certain settings list as their ring, until a node stops or starts.
 	views        map[tlschange.Internode]*agentv1.RingView
 	encodedViews map[*agentv1.RingView]*clusterv1.AgentReported
@@ -135,7 +139,11 @@ func (w *world) buildRing() {
 	for datacenter, size := range w.sizes {
 		for i := range size {
 			name := fmt.Sprint("n", len(w.hosts)+1)
-			w.start(w.newHost(name, fmt.Sprint("dc", datacenter+1), fmt.Sprint("r", i%3+1), stockYAML(authenticator)))
+			rack, ownsNoToken := w.rackOf(i)
+
+			h := w.newHost(name, fmt.Sprint("dc", datacenter+1), rack, stockYAML(authenticator))
+			h.ownsNoToken = ownsNoToken
+			w.start(h)
 		}
 	}
 

@@ -8,7 +8,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -16,7 +15,6 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Rollouts  *rollout.Rollouts
-	Rotations *rotation.Rotations
 	Fleet     *fleet.Fleet
 	Readiness readiness.Sources
 }

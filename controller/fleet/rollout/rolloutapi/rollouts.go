@@ -131,7 +131,7 @@ func (s *api) rollouts() {
 			if err != nil {
 				return nil, err
 			}
-			safe, err := s.Rotations.SafeWidth(ctx, in.Name())
+			safe, err := s.Rollouts.SafeWidth(ctx, in.Name())
 			if err != nil {
 				return nil, err
 			}

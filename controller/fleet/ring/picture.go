@@ -1,0 +1,250 @@
+package ring
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
+	"github.com/cassandra-security-manager/csm/internal/topology"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+// maxKeyspacesAge is how long a list of keyspaces counts. Agents read one each hour.
+const maxKeyspacesAge = 3 * time.Hour
+
+// Picture is a cluster's ring as its members report it, with the nodes that they are.
+type Picture struct {
+	topology.Ring
+	// Disputed names the keyspaces that agents report with different replication. The ring has each of their versions.
+	Disputed []string
+
+	roster roster
+	// summary is set if the decisions of release 1.1 apply.
+	summary *summary
+}
+
+// roster is the part of a Picture that the views give. It is shared, and must not be modified.
+type roster struct {
+	ring topology.Ring
+	// hostIDs has the member of each node that the views list.
+	hostIDs map[string]string
+	// isMatched is true if each listed member is a node. Any other node then owns no token.
+	isMatched bool
+}
+
+// coordinator stands for the nodes that own no token, because no view has their host IDs.
+const coordinator = "coordinator"
+
+// PictureOf reads what the members of a ring report of it. Both Apply and readers may call it.
+func PictureOf(ctx context.Context, q state.Querier, cluster string, now time.Time) (p Picture, err error) {
+	if p.roster, err = rosterOf(ctx, q, cluster); err != nil {
+		return p, fmt.Errorf("read the members of %s: %w", cluster, err)
+	}
+	reports, err := healthReports.Of(ctx, q, cluster)
+	if err != nil {
+		return p, fmt.Errorf("read the keyspaces of %s: %w", cluster, err)
+	}
+	isUpgraded, err := state.InForce(ctx, q, state.Release12)
+	if err != nil {
+		return p, fmt.Errorf("read the schema: %w", err)
+	}
+
+	reports = slices.DeleteFunc(slices.Clone(reports), func(t healthReport) bool { return !t.counts })
+	p.Ring = p.roster.ring
+	p.addKeyspaces(reports, now)
+
+	if !isUpgraded || hasOnlyOldAgents(reports) {
+		p.summary = summaryOf(reports, isUpgraded)
+	}
+	return p, nil
+}
+
+func rosterOf(ctx context.Context, q state.Querier, cluster string) (roster, error) {
+	return derived.Summary[roster]{Name: "roster", From: []derived.Source{viewRows, enrolledNodes},
+		Build: func(ctx context.Context, q state.Querier) (roster, error) {
+			views, err := Views(ctx, q, cluster)
+			if err != nil {
+				return roster{}, err
+			}
+			nodes, err := enrolledNodes.Of(ctx, q, cluster)
+			return newRoster(groupViews(views), nodes), err
+		}}.Of(ctx, q, cluster)
+}
+
+// newRoster merges the views. Those of older agents have no places, so a member's own agent may supply its place. It is pure.
+func newRoster(views viewGroups, nodes []enrolledNode) roster {
+	members, dispute := mergeViews(views)
+
+	r, isNode := roster{hostIDs: make(map[string]string, len(nodes))}, make(map[string]bool, len(nodes))
+	for _, n := range nodes {
+		m, isListed := members[n.hostID]
+		if !isListed {
+			continue
+		}
+
+		m.Place = cmp.Or(m.Place, topology.Place{Datacenter: n.dc, Rack: n.rack})
+		members[n.hostID], r.hostIDs[n.name], isNode[n.hostID] = m, n.hostID, true
+	}
+	r.isMatched = len(members) > 0 && len(isNode) == len(members)
+
+	all := []topology.Member{{HostID: coordinator, State: topology.Normal}}
+	for _, id := range slices.Sorted(maps.Keys(members)) {
+		all = append(all, members[id])
+	}
+	r.ring = topology.New(all)
+
+	if len(members) == 0 {
+		dispute = "no connected agent has listed the ring"
+	}
+	if dispute != "" {
+		r.ring.Unknown = []string{dispute}
+	}
+	return r
+}
+
+// mergeViews returns the members of all views by host ID, and the first fact on which the views disagree.
+func mergeViews(views viewGroups) (members map[string]topology.Member, dispute string) {
+	members, isRead := map[string]topology.Member{}, map[layout]bool{}
+	for _, v := range views {
+		if isRead[v.layout] {
+			continue
+		}
+		isRead[v.layout] = true
+
+		for _, peer := range v.members {
+			m := peer.member()
+			earlier, isListed := members[m.HostID]
+			switch {
+			case len(isRead) == 1:
+			case !isListed:
+				dispute = cmp.Or(dispute, fmt.Sprintf("only some nodes list the member %s", peer.Address))
+			case (earlier.State == topology.Joining) != (m.State == topology.Joining):
+				dispute = cmp.Or(dispute, fmt.Sprintf("the nodes disagree on whether %s has joined", peer.Address))
+			case earlier.IsKnown() && m.IsKnown() && earlier.Place != m.Place:
+				dispute = cmp.Or(dispute, fmt.Sprintf("some nodes place %s in %s, others in %s", peer.Address, earlier.Place, m.Place))
+			}
+
+			m.Place = cmp.Or(earlier.Place, m.Place)
+			members[m.HostID] = m
+		}
+
+		if len(members) > len(v.members) {
+			dispute = cmp.Or(dispute, "the nodes list different members")
+		}
+	}
+	return members, dispute
+}
+
+// member converts a line of a listing, which has only members with tokens.
+func (p Peer) member() topology.Member {
+	return topology.Member{HostID: p.HostID, Place: p.place, State: topology.State(ringStateName(p.state)), OwnsTokens: true,
+		Address: netip.AddrPortFrom(p.Address, p.port)}
+}
+
+// addKeyspaces takes each version of a keyspace that a recent report has, because a member may have read them before a change.
+func (p *Picture) addKeyspaces(reports []healthReport, now time.Time) {
+	unknown, isRead := whyNoKeyspaces(reports), map[[sha256.Size]byte]bool{}
+	versions := map[string]string{}
+
+	for _, t := range reports {
+		list := t.facts.GetKeyspaces()
+		if list == nil || now.Sub(t.seen) > maxKeyspacesAge || isRead[t.keyspaces] {
+			continue
+		}
+		if len(isRead) == 0 {
+			unknown = ""
+		}
+		isRead[t.keyspaces] = true
+
+		if list.Truncated {
+			unknown = "the list of keyspaces is cut off"
+		}
+		for _, group := range list.Groups {
+			p.addGroup(group, versions)
+		}
+	}
+
+	if unknown != "" {
+		p.Unknown = append(slices.Clone(p.Unknown), unknown)
+	}
+}
+
+// addGroup adds the keyspaces of a group that versions lacks. That has the replication of each name.
+func (p *Picture) addGroup(group *agentv1.KeyspaceGroup, versions map[string]string) {
+	k := topology.Keyspace{Strategy: group.Strategy, Factors: map[string]topology.Factor{}}
+	for _, f := range group.Factors {
+		k.Factors[f.Datacenter] = topology.Factor{Replicas: int(f.Replicas), Transient: int(f.Transient)}
+	}
+	version := fmt.Sprint(k.Strategy, k.Factors) // sorted by key
+
+	var names []string
+	for _, name := range group.Names {
+		earlier, isKnown := versions[name]
+		if earlier == version {
+			continue
+		}
+		if isKnown && !slices.Contains(p.Disputed, name) {
+			p.Disputed = append(p.Disputed, name)
+		}
+		versions[name], names = version, append(names, name)
+	}
+
+	if k.Name = strings.Join(names, ", "); k.Name == "" {
+		return
+	}
+	if group.Unnamed > 0 {
+		k.Name += fmt.Sprintf(", %d more", group.Unnamed)
+	}
+	p.Keyspaces = append(p.Keyspaces, k)
+}
+
+// whyNoKeyspaces explains reports of which none has a recent list of keyspaces.
+func whyNoKeyspaces(reports []healthReport) string {
+	if slices.ContainsFunc(reports, func(t healthReport) bool { return t.facts.GetKeyspaces() != nil }) {
+		return "the agents have not read the keyspaces for three hours"
+	}
+	if hasOnlyOldAgents(reports) {
+		return "the agents are too old to report the keyspaces"
+	}
+
+	const unread = "no agent has read the keyspaces over CQL"
+	for _, t := range reports {
+		if t.facts.Unprobed != "" {
+			return unread + " (" + t.facts.Unprobed + ")"
+		}
+	}
+	return unread
+}
+
+// hostIDsOf returns the members that these nodes are. A node that may be any unmatched member stays unknown to the ring.
+func (p Picture) hostIDsOf(nodes ...string) []string {
+	ids := make([]string, len(nodes))
+	for i, node := range nodes {
+		if ids[i] = p.roster.hostIDs[node]; ids[i] == "" && p.roster.isMatched {
+			ids[i] = coordinator
+		}
+	}
+	return ids
+}
+
+// LostWithout returns what the ring loses while these nodes are down.
+func (p Picture) LostWithout(nodes ...string) topology.Outage {
+	return p.Lost(p.hostIDsOf(nodes...)...)
+}
+
+// PlaceOf returns where the ring has a node. ok is false if no view places it.
+func (p Picture) PlaceOf(node string) (at topology.Place, ok bool) {
+	m, _ := p.Member(p.roster.hostIDs[node])
+	return m.Place, m.IsKnown()
+}
+
+// IsCoordinator reports whether a node is known to own no token.
+func (p Picture) IsCoordinator(node string) bool { return p.hostIDsOf(node)[0] == coordinator }

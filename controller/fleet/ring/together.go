@@ -1,0 +1,159 @@
+package ring
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/topology"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// This file says which nodes may restart or reload together. A reload that goes wrong takes a replica away, as a restart does.
+
+// Node is an enrolled node, with the place by which its caller forms waves.
+type Node struct {
+	Name string
+	topology.Place
+}
+
+// RackWidth is how many nodes of a rack change at once, if the ring can lose a rack. MaxWidth bounds that in a large ring.
+const (
+	RackWidth = 16
+	MaxWidth  = 64
+)
+
+// From SchemaWideRings on, the width grows with a ring of more than 512 nodes. It changes no table.
+const SchemaWideRings = 1351
+
+// NodesPerMove sets the width in a large ring: one node in 32 moves at once, as in a ring of 512 nodes. Tests lower it.
+var NodesPerMove = 32
+
+// WidthOf returns how many nodes of a rack move at once in a ring of this size, if it can lose a rack.
+func WidthOf(ctx context.Context, q state.Querier, size int) (int, error) {
+	width := min(size/NodesPerMove, MaxWidth)
+	if width <= RackWidth {
+		return RackWidth, nil
+	}
+	if on, err := state.InForce(ctx, q, SchemaWideRings); err != nil || !on {
+		return RackWidth, err
+	}
+	return width, nil
+}
+
+// WithoutLogins returns the picture without system_auth, for a caller that judges logins apart.
+func (p Picture) WithoutLogins() Picture {
+	p.Ring = p.Only(func(k topology.Keyspace) bool { return !k.IsAuth() })
+	if p.summary != nil {
+		p.summary = p.summary.withoutAuth()
+	}
+	return p
+}
+
+// WhyOneByOne says why several nodes of a rack must not change at once, or returns "".
+func (p Picture) WhyOneByOne(nodes []Node) string {
+	if p.summary != nil {
+		return p.summary.whyOneByOne(p.owners(nodes))
+	}
+	if why := p.WhyNotByRack(); why != "" {
+		return why
+	}
+	return p.whyMisplaced(nodes)
+}
+
+// HasThreeRacks reports whether a keyspace with three replicas in each data centre could lose any rack. It needs no list of keyspaces.
+func (p Picture) HasThreeRacks(nodes []Node) bool {
+	if p.summary != nil {
+		fewest, _, _ := countRacks(p.owners(nodes))
+		return fewest >= fewestRacks
+	}
+	return p.roster.ring.WhyNotByRack() == "" && p.whyMisplaced(nodes) == ""
+}
+
+// whyMisplaced names a node that its wave would put into another rack than the ring does.
+func (p Picture) whyMisplaced(nodes []Node) string {
+	for _, n := range nodes {
+		if at, _ := p.PlaceOf(n.Name); at != n.Place && !p.IsCoordinator(n.Name) {
+			return fmt.Sprintf("the agent of %s and the ring do not name the same rack", resource.Last(n.Name))
+		}
+	}
+	return ""
+}
+
+// RackHoldsLogins reports whether some rack of several nodes holds so much of system_auth that logins fail without it.
+func (p Picture) RackHoldsLogins() bool {
+	if p.summary != nil {
+		return p.summary.hasWeakAuth()
+	}
+
+	auth := p.Only(topology.Keyspace.IsAuth)
+	return slices.ContainsFunc(p.Racks(), func(rack []string) bool { return len(rack) > 1 && len(auth.Lost(rack...).Losses) > 0 })
+}
+
+// Restart describes nodes of one rack that are about to stop.
+type Restart struct {
+	// Nodes has one, or all of its rack if others may join it.
+	Nodes []Node
+	// UsesLogins is true if a node may read roles meanwhile, and AreRacksSafe if the ring can lose any rack then.
+	UsesLogins, AreRacksSafe bool
+}
+
+// Blockers returns the names of the missing nodes for which a restart must wait, because together they would cost more than it
+// does alone.
+func (p Picture) Blockers(r Restart, missing []Node) map[string]bool {
+	if p.summary != nil {
+		return p.summary.blockers(r, missing)
+	}
+
+	stopping, blockers := p.hostIDsOf(namesOf(r.Nodes)...), map[string]bool{}
+	spares := func(down ...Node) bool { return p.spares(stopping, p.hostIDsOf(namesOf(down)...), r.UsesLogins) }
+	if len(missing) == 0 || spares(missing...) {
+		return blockers
+	}
+
+	var rest []Node
+	for _, n := range missing {
+		if spares(n) {
+			rest = append(rest, n)
+		} else {
+			blockers[n.Name] = true
+		}
+	}
+
+	if len(rest) > 0 && !spares(rest...) { // none of them is to blame alone
+		for _, n := range rest {
+			blockers[n.Name] = true
+		}
+	}
+	return blockers
+}
+
+func (p Picture) spares(stopping, down []string, usesLogins bool) bool {
+	if !p.Usual().Added(stopping, down).IsNone() {
+		return false
+	}
+	if !usesLogins {
+		return p.WithoutLogins().Added(stopping, down).IsNone()
+	}
+	if !p.Added(stopping, down).IsNone() {
+		return false
+	}
+
+	// Even if one node costs some logins, a second one of its data centre locks out further roles.
+	first, _ := p.Member(stopping[0])
+	isNeighbour := func(id string) bool {
+		m, _ := p.Member(id)
+		return id != first.HostID && m.OwnsTokens && m.Datacenter == first.Datacenter
+	}
+	isHere := func(l topology.Loss) bool { return l.Datacenter == first.Datacenter }
+	return !slices.ContainsFunc(down, isNeighbour) || !slices.ContainsFunc(p.Only(topology.Keyspace.IsAuth).Lost(first.HostID).Losses, isHere)
+}
+
+func namesOf(nodes []Node) []string {
+	names := make([]string, len(nodes))
+	for i, n := range nodes {
+		names[i] = n.Name
+	}
+	return names
+}
