@@ -23,6 +23,13 @@ var maxPending = map[agentv1.SecurityEventKind]int{failedLogin: 20, denial: 20, 
 // maxRoles bounds the remembered names of roles.
 const maxRoles = 1000
 
+// Cassandra logs a timeout or a lack of replicas in system_auth under the types of a wrong password and a missing permission.
+const (
+	uncheckedLogin      = "LOGIN FAILURE; Unable to perform auth"
+	uncheckedPermission = "; Unable to perform authorization"
+	uncheckedSuffix     = " failed because Cassandra could not read system_auth"
+)
+
 var (
 	loginName = regexp.MustCompile(`^LOGIN FAILURE; Provided username (.+) and/or password`)
 	// missingPermission matches the reason that Cassandra appends to a statement.
@@ -46,6 +53,11 @@ func (b *backlog) add(e entry) {
 		b.rememberRole(e.role)
 	case "LOGIN_ERROR":
 		e.role = ""
+		if strings.HasPrefix(e.operation, uncheckedLogin) {
+			// Controllers of every release take a client's address for the source of a wrong password.
+			b.count(failedLogin, entry{time: e.time}, "login"+uncheckedSuffix)
+			return
+		}
 		if m := loginName.FindStringSubmatch(e.operation); m != nil && (m[1] == "cassandra" || slices.Contains(b.Roles, m[1])) {
 			e.role = m[1]
 		}
@@ -96,10 +108,15 @@ func describeDenial(operation string) string {
 	if m := missingPermission.FindStringSubmatch(operation); m != nil {
 		return m[1] + " on " + m[2]
 	}
+
+	request := "a request"
 	if tokens := tokenize(operation); len(tokens) > 0 && slices.Contains(verbs, strings.ToUpper(tokens[0])) {
-		return strings.ToUpper(tokens[0]) + " statement"
+		request = strings.ToUpper(tokens[0]) + " statement"
 	}
-	return "a request"
+	if strings.Contains(operation, uncheckedPermission) { // a statement can quote this text, so the event stays a denial
+		return request + uncheckedSuffix
+	}
+	return request
 }
 
 // describeRole keeps only known keywords after the role's name. Cassandra does not mask a password that has an apostrophe.

@@ -105,7 +105,7 @@ func (n *Node) logIn(ctx context.Context, o cql.Options) (*cql.Conn, error) {
 		return nil, n.login.lastTold
 	}
 	c, err := cql.Open(ctx, o)
-	if fault.HasReason(err, "cql-login-refused") && !cql.RolesUnreadable(err) {
+	if fault.HasReason(err, "cql-login-refused") {
 		n.login = login{refused: sum, until: now.Add(refusedFor), lastTold: err}
 	}
 	return c, err

@@ -55,7 +55,7 @@ func (l *ringLogin) open(ctx context.Context, inst *cassandra.Instance, o cql.Op
 	for try := 0; try < 2 && l.obtain(ctx); try++ {
 		o.Username, o.Password = l.held.Username, l.held.Password
 		c, err := cql.Open(ctx, o)
-		if !fault.HasReason(err, "cql-login-refused") || cql.RolesUnreadable(err) {
+		if !fault.HasReason(err, "cql-login-refused") {
 			return c, err
 		}
 

@@ -217,7 +217,7 @@ func (n *Node) tryQueries(ctx context.Context, inst *cassandra.Instance) (_ []se
 	switch {
 	case err == nil:
 		return append(results, selfcheck.Result{Name: selfcheck.Query}), countDrivers(seen)
-	case isOperatorsRole && cql.NotGranted(err) && !cql.RolesUnreadable(err): // the query is not a permitted one
+	case isOperatorsRole && cql.NotGranted(err): // the query is not a permitted one
 		return results, nil
 	}
 	return append(results, selfcheck.Result{Name: selfcheck.Query, Failure: "Cassandra fails a query: " + fault.From(err).Error()}), nil
@@ -235,7 +235,7 @@ func (n *Node) failedLogin(err error) []selfcheck.Result {
 	result := selfcheck.Result{Name: selfcheck.Login, Failure: "Cassandra fails a login: " + fault.From(err).Error()}
 	switch fault.From(err).Reason {
 	case "cql-login-refused":
-		result.Refused = !cql.RolesUnreadable(err)
+		result.Refused = true
 	case "cql-unreachable", "cql-tls", "cql-protocol", "cql-failed", "cql-not-granted":
 	default:
 		result.Failure, result.Untried = "the agent cannot get its login: "+fault.From(err).Error(), true

@@ -125,7 +125,6 @@ func (n Node) tryLogin(ctx context.Context, port probe.Result, role string) Outc
 	// Where each client must show a certificate and that is its login, Cassandra reads no password.
 	byCertificate := port.Encryption == probe.TLS && port.ClientAuth == "required" && strings.HasPrefix(n.RunningAuthenticator(), "MutualTls")
 	refused := fault.HasReason(err, "cql-login-refused")
-	// Cassandra uses the same error code when it cannot read system_auth.
 	answer, answered := errors.AsType[*cql.Error](err)
 
 	switch {

@@ -145,8 +145,8 @@ func (c *Conn) login(o Options) error {
 	op, _, err = c.call(opAuthResponse, b)
 	switch {
 	case RolesUnreadable(err):
-		return fault.Wrap(err, fault.Refused, "cql-login-refused", "Cassandra cannot read the role %.100q", o.Username).
-			Do("start the nodes that are down")
+		return fault.Wrap(err, fault.Unavailable, "cql-failed", "Cassandra cannot read the role %.100q", o.Username).
+			Do("start the nodes that are down, or wait until the load falls")
 	case errors.As(err, &e) && (e.Code == codeBadCredentials || e.Code == codeUnauthorized):
 		return fault.Wrap(err, fault.Refused, "cql-login-refused", "Cassandra refuses the login of role %.100q", o.Username).
 			Do("correct cql.username or the password's file in agent.yaml; the same password is not tried again within the hour")

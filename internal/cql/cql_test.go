@@ -224,3 +224,20 @@ func TestLargePagesEndAQueryBeforeItsLimitOfRows(t *testing.T) {
 		t.Errorf("got %v, want %v", err, cql.ErrTooLarge)
 	}
 }
+
+func TestUnreadableRolesAreNoRefusal(t *testing.T) {
+	s := &cqltest.Server{Authenticator: password, Refusal: "Unable to perform authentication: Operation timed out"}
+	if _, err := open(t, s, "csm", "right"); !fault.HasReason(err, "cql-failed") {
+		t.Errorf("login: got %v, want the reason cql-failed", err)
+	}
+
+	c, err := open(t, &cqltest.Server{Answer: func(string, uint16) cqltest.Answer {
+		return cqltest.Answer{Code: 0x2100, Message: "Unable to perform authorization of permissions: Operation timed out"}
+	}}, "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := c.Query(t.Context(), "SELECT role FROM system_auth.roles", cql.One, 1); !cql.Answered(err) || cql.NotGranted(err) {
+		t.Errorf("query: got %v, want an answer that is no missing permission", err)
+	}
+}

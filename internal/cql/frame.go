@@ -37,7 +37,8 @@ const (
 	codeInvalid        = 0x2200
 )
 
-// Error is an ERROR response from Cassandra.
+// Error is an ERROR response from Cassandra. If RolesUnreadable holds, its code is "unavailable". Cassandra sends "bad credentials"
+// or "unauthorized" then, although it has judged neither.
 type Error struct {
 	Code    uint32
 	Message string
@@ -59,9 +60,9 @@ func NotGranted(err error) bool {
 }
 
 // RolesUnreadable reports whether Cassandra refused a login or a statement only because it could not read system_auth.
+// It also reads the errors of other drivers.
 func RolesUnreadable(err error) bool {
-	var e *Error
-	return errors.As(err, &e) && strings.Contains(e.Message, "Unable to perform auth") // authentication, or authorization
+	return err != nil && strings.Contains(err.Error(), "Unable to perform auth") // authentication, or authorization
 }
 
 // NotThere reports whether a statement names what this release does not have.
@@ -81,6 +82,9 @@ func parseError(b []byte) error {
 	e := &Error{Code: uint32(r.int()), Message: r.text()}
 	if r.err != nil {
 		return r.err
+	}
+	if RolesUnreadable(e) {
+		e.Code = codeUnavailable
 	}
 	return e
 }

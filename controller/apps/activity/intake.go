@@ -138,7 +138,7 @@ func newEvent(kind events.Type, node string, r *agentv1.SecurityEvent) events.Ev
 	e.Actor, e.Message = "anonymous", printable(r.Action)
 	switch kind {
 	case eventLogin:
-		e.Result, e.Code, e.Message = events.Denied, "login-failed", "login failed"
+		e.Result, e.Code, e.Message = events.Denied, "login-failed", cmp.Or(e.Message, "login failed")
 	case eventDeny:
 		e.Result, e.Code, e.Message = events.Denied, "not-allowed", cmp.Or(e.Message, "various statements")
 	default:

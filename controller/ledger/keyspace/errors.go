@@ -8,6 +8,7 @@ import (
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/cassandra-security-manager/csm/internal/cql"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -41,6 +42,9 @@ func (c Config) explain(err error) error {
 	case strings.Contains(err.Error(), "remote error: tls:"): // crypto/tls exports no type for an alert over TCP
 		return fault.Wrap(err, fault.Unavailable, LoginRefused, "the ledger's ring refused the TLS handshake").
 			Do("check that the cluster trusts the CA of the client certificate in ledger.tls")
+	case cql.RolesUnreadable(err): // it has the code of a refused login
+		return fault.Wrap(err, fault.Unavailable, Unreachable, "the ledger's ring cannot read system_auth").
+			Do("start the nodes that are down; see `nodetool status`")
 	case !answered:
 		return unreachable.Do("check that the nodes run, and that ledger.hosts and ledger.tls match their CQL port")
 	}

@@ -179,7 +179,6 @@ func (l *logins) withDefault(ctx context.Context, n *Node, o cql.Options) *cql.C
 
 func (l *logins) noteDefault(err error) {
 	l.defaultTried = true
-	// Cassandra uses the same error code when it cannot read system_auth.
 	if answer, ok := errors.AsType[*cql.Error](err); err == nil || ok && tlschange.RefusesLogin(answer.Message) {
 		l.defaultWorks = new(err == nil)
 	}

@@ -4,6 +4,7 @@
 package cqltest
 
 import (
+	"cmp"
 	"crypto/tls"
 	"encoding/binary"
 	"io"
@@ -43,6 +44,8 @@ type Server struct {
 	Authenticator, User, Password string
 	// Login judges logins instead, if it is set.
 	Login func(user, password string) bool
+	// Refusal replaces the text of a refused login.
+	Refusal string
 	// PageSize splits rows; 0 does not.
 	PageSize int
 	// MaxPage refuses a QUERY for larger pages, as the guardrail page_size_fail_threshold does; 0 does not.
@@ -153,7 +156,7 @@ func (s *Server) serve(c net.Conn) {
 			if good {
 				reply(c, stream, 0x10, []byte{0xff, 0xff, 0xff, 0xff})
 			} else {
-				reply(c, stream, 0x00, failure(0x0100, "Provided username and/or password are incorrect"))
+				reply(c, stream, 0x00, failure(0x0100, cmp.Or(s.Refusal, "Provided username and/or password are incorrect")))
 			}
 		case 0x0B: // REGISTER: drivers subscribe to events, and there are none
 			reply(c, stream, 0x02, nil)

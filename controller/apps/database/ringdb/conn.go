@@ -16,6 +16,7 @@ import (
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/cassandra-security-manager/csm/internal/cql"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -110,6 +111,10 @@ func dial(node Node, login Login, own *driverReads) (*Conn, error) {
 		return nil, fault.Wrap(cmp.Or(errors.Unwrap(failure.Err), failure.Err), fault.Unavailable, reasonBroken,
 			"cannot reach Cassandra at %s", node.Address).Do("check that the node runs, and that the controllers can reach its CQL port")
 	}
+	if cql.RolesUnreadable(err) {
+		return nil, fault.Wrap(err, fault.Unavailable, reasonBroken, "%s cannot read the role %q", node.Address, login.Role).
+			Do("start the nodes that are down, or wait until the load falls")
+	}
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Unavailable, "ring-unreachable", "cannot log in to %s as %q", node.Address, login.Role).
 			Do("check that the node runs with TLS for clients, and that a superuser has run the statements of `csm db connect`; " +
@@ -122,8 +127,8 @@ func dial(node Node, login Login, own *driverReads) (*Conn, error) {
 func (c *Conn) Close() { go c.session.Close() }
 
 // Exec sends a statement about roles. The node's own settings decide its consistency level.
-func (c *Conn) Exec(ctx context.Context, cql string) error {
-	return c.explain(c.session.Query(cql).ExecContext(ctx))
+func (c *Conn) Exec(ctx context.Context, statement string) error {
+	return c.explain(c.session.Query(statement).ExecContext(ctx))
 }
 
 // scan runs a query, and calls row after it has filled columns from each row.
@@ -146,7 +151,7 @@ func (c *Conn) explain(err error) error {
 		return fault.From(err)
 	case !answered:
 		return fault.Wrap(err, fault.Unavailable, reasonBroken, "%s does not answer", c.Node.Address).Do("check that the node runs")
-	case answer.Code() == gocql.ErrCodeUnauthorized:
+	case answer.Code() == gocql.ErrCodeUnauthorized && !cql.RolesUnreadable(err):
 		return fault.Wrap(err, fault.Refused, "ring-refused", "%s refused", c.Node.Address).
 			Do("check that a superuser has run the statements of `csm db connect`")
 	case answer.Code() == gocql.ErrCodeInvalid, answer.Code() == gocql.ErrCodeSyntax:

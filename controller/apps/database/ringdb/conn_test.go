@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -44,5 +46,20 @@ func TestAFailedLoginIsNoClosedPort(t *testing.T) {
 	_, err := Dial(Node{Address: server.Listener.Addr().String()}, Login{Role: "csm", TLS: func(string) *tls.Config { return nil }})
 	if err == nil || PortClosed(err) {
 		t.Errorf("got %v, want an error that is no closed port", err)
+	}
+}
+
+// unreadableRoles is Cassandra's answer when a read of system_auth times out.
+type unreadableRoles struct{}
+
+func (unreadableRoles) Code() int { return gocql.ErrCodeUnauthorized }
+func (unreadableRoles) Message() string {
+	return "Unable to perform authorization of permissions: Operation timed out"
+}
+func (u unreadableRoles) Error() string { return u.Message() }
+
+func TestUnreadableRolesAreNoRefusal(t *testing.T) {
+	if err := new(Conn).explain(unreadableRoles{}); !LacksReplicas(err) {
+		t.Errorf("got %v, want a lack of replicas", err)
 	}
 }
