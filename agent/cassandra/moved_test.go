@@ -112,3 +112,13 @@ func TestAReplacementsOptionInAFileForbidsARestart(t *testing.T) {
 		}
 	}
 }
+
+func TestStreamsAreHiddenWithoutTheirStatistics(t *testing.T) {
+	for line, want := range map[string]bool{"": false, "streaming_stats_enabled: true": false, "streaming_stats_enabled: false": true} {
+		f := newFolder(t)
+
+		if i, _ := f.read(f.yaml() + "\n" + line + "\n"); i.HidesStreams() != want {
+			t.Errorf("with %q: got hidden %t, want %t", line, !want, want)
+		}
+	}
+}

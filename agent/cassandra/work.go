@@ -82,3 +82,12 @@ func (i *Instance) Working(v *agentv1.RingView) *agentv1.Work {
 	}
 	return nil
 }
+
+// HidesStreams reports whether cassandra.yaml keeps system_views.streaming empty (StreamManager.listener).
+func (i *Instance) HidesStreams() bool {
+	if i.document.top == nil {
+		return false
+	}
+	enabled, _ := i.document.top.Boolean("streaming_stats_enabled", true)
+	return !enabled
+}

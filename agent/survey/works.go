@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -22,30 +23,46 @@ const (
 )
 
 // Works lists the running streams and repairs from virtual tables (4.1 and later). An error has the reason cql-no-table
-// (an older release), cql-not-granted or cql-failed. The caller must then ask nodetool.
+// (an older release), cql-not-granted or cql-failed. The caller must then ask nodetool, and Join its list with the repairs that
+// Works may return beside the error.
 func Works(ctx context.Context, r Reader) ([]*agentv1.Work, error) {
-	var works []*agentv1.Work
-	for _, from := range []struct {
-		table, statement string
-		work             func(cql.Row) *agentv1.Work
-	}{
-		{"system_views.streaming", `SELECT operation, status, peers FROM system_views.streaming`, streamWork},
-		{"system_views.repairs", `SELECT keyspace_name, status, completed, participants FROM system_views.repairs`, repairWork},
-	} {
-		rows, _, err := r.Query(ctx, from.statement, cql.One, maxPlans)
-		if cql.NotThere(err) {
-			return nil, fault.Wrap(err, fault.Unavailable, "cql-no-table", "this release has no %s", from.table)
-		}
-		if err != nil {
-			return nil, unread(err, from.table)
-		}
-		for _, x := range rows {
-			if w := from.work(x); w != nil {
-				works = append(works, w)
-			}
+	streams, streamsErr := readWorks(ctx, r, "system_views.streaming", "operation, status, peers", streamWork)
+	if fault.HasReason(streamsErr, "cql-no-table") || fault.HasReason(streamsErr, "cql-not-granted") {
+		return nil, streamsErr
+	}
+
+	repairs, err := readWorks(ctx, r, "system_views.repairs", "keyspace_name, status, completed, participants", repairWork)
+	if err := cmp.Or(streamsErr, err); err != nil {
+		return shorten(repairs), err
+	}
+	return Join(streams, repairs), nil
+}
+
+// readWorks returns the operations of the rows that it has read, also if the table has more. It reads no further, because Cassandra
+// builds the whole table again for each page.
+func readWorks(ctx context.Context, r Reader, table, columns string, work func(cql.Row) *agentv1.Work) (works []*agentv1.Work, err error) {
+	rows, more, err := r.Query(ctx, "SELECT "+columns+" FROM "+table, cql.One, maxPlans)
+	if cql.NotThere(err) {
+		return nil, fault.Wrap(err, fault.Unavailable, "cql-no-table", "this release has no %s", table)
+	}
+	if err != nil {
+		return nil, unread(err, table)
+	}
+
+	for _, row := range rows {
+		if w := work(row); w != nil {
+			works = append(works, w)
 		}
 	}
-	return shorten(works), nil
+	if more {
+		return works, fault.New(fault.Unavailable, "cql-failed", "%s has more than %d rows", table, maxPlans)
+	}
+	return works, nil
+}
+
+// Join makes one list within the protocol's limit.
+func Join(streams, repairs []*agentv1.Work) []*agentv1.Work {
+	return shorten(slices.Concat(streams, repairs))
 }
 
 // shorten cuts a long list without hiding what a gate waits for: other streams go first, and one repair stands for the rest.
