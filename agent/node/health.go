@@ -271,7 +271,7 @@ func (n *Node) survey(ctx context.Context, inst *cassandra.Instance,
 		}
 		n.log.Debug("failed to read Cassandra over CQL", "error", err)
 	}
-	if h.WorksUnseen != "" || h.Source == "" {
+	if h.WorksUnseen != "" || h.Source == "" || inst.HidesStreams() {
 		n.askNetstats(ctx, h)
 	}
 	return h, c, loginFinding(err)
@@ -294,8 +294,8 @@ func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agent
 		c.Reason, c.Unseen = clip.Bytes(e.Reason, 64), clip.Bytes(e.Error(), 1000)
 		first = err
 	}
-	if works, err := survey.Works(ctx, conn); err == nil {
-		h.Works, h.Source = works, "cql"
+	if h.Works, err = survey.Works(ctx, conn); err == nil {
+		h.Source = "cql"
 	} else {
 		h.WorksUnseen = clip.Bytes(fault.From(err).Error(), 1000)
 	}
@@ -328,5 +328,5 @@ func (n *Node) askNetstats(ctx context.Context, h *agentv1.HealthFacts) {
 		h.WorksUnseen = clip.Bytes(fault.From(err).Error(), 1000)
 		return
 	}
-	h.Works, h.WorksUnseen, h.Source = works, "", "nodetool"
+	h.Works, h.WorksUnseen, h.Source = survey.Join(works, h.Works), "", "nodetool"
 }
