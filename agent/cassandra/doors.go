@@ -30,6 +30,8 @@ type Launch struct {
 	NoScript, NoHybrid string
 	// NoRestart says why Cassandra would not start again, and OutsideRing is the option with which it started outside the ring.
 	NoRestart, OutsideRing string
+	// OnlyRelaunch says why no hook may restart Cassandra except CSM's own, which leaves out options for one start.
+	OnlyRelaunch string
 }
 
 func (r *reader) launch() {

@@ -122,3 +122,31 @@ func TestStreamsAreHiddenWithoutTheirStatistics(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOptionFromOutsideTheFilesLimitsRestarts(t *testing.T) {
+	const replace, reset = "-Dcassandra.replace_address=10.0.0.9", "-Dcassandra.unsafe_boot_with_clustermetadata=/tmp/dump"
+	for name, c := range map[string]struct {
+		args, environment       []string
+		onlyRelaunch, noRestart bool
+	}{
+		"a container":         {[]string{replace}, []string{"JVM_EXTRA_OPTS=" + replace}, true, false},
+		"a reset of metadata": {[]string{reset}, []string{"JVM_OPTS=" + reset + " -ea"}, true, false},
+		"an argument":         {[]string{"-cp", "lib", replace}, nil, true, false},
+		"a unit":              {[]string{replace}, []string{"JVM_EXTRA_OPTS=" + replace, "SYSTEMD_EXEC_PID=7"}, true, true},
+		"removed from a file": {[]string{replace, "-cp", "lib"}, []string{"JVM_OPTS= -ea " + replace}, false, false},
+		"for the first start": {[]string{"-cp", "lib", "-Dcassandra.replace_address_first_boot=10.0.0.9"}, nil, false, false},
+	} {
+		f := newFolder(t)
+		p := f.cassandra(c.args...)
+		p.Environment = c.environment
+		procfstest.Write(t, f.proc, p)
+
+		i, _ := f.read(f.yaml())
+		if got := i.Launch.OnlyRelaunch; (got != "") != c.onlyRelaunch {
+			t.Errorf("%s: got OnlyRelaunch %q, want a reason: %t", name, got, c.onlyRelaunch)
+		}
+		if got := i.Launch.NoRestart; (got != "") != c.noRestart {
+			t.Errorf("%s: got NoRestart %q, want a reason: %t", name, got, c.noRestart)
+		}
+	}
+}

@@ -66,6 +66,7 @@ func TestAPlanNamesWhatARestartWouldGetWrong(t *testing.T) {
 	for want, change := range map[string]func(*cassandra.Instance){
 		"--cassandra /opt/next/cassandra.yaml": func(i *cassandra.Instance) { i.MovedTo = "/opt/next/cassandra.yaml" },
 		"replace_address":                      func(i *cassandra.Instance) { i.Launch.NoRestart = "replace_address" },
+		"JVM_EXTRA_OPTS":                       func(i *cassandra.Instance) { i.Launch.OnlyRelaunch = "JVM_EXTRA_OPTS" },
 	} {
 		n := newNode(t, head, "")
 		inst := n.look()
@@ -87,5 +88,16 @@ func TestEachRunChecksWhoCanChangeThePrograms(t *testing.T) {
 
 		n.must(os.Chmod(program, 0o777))
 		expectReason(t, script, n.Restart(t.Context()), "untrusted-file")
+	}
+}
+
+func TestCSMsOwnHookMayRestartAReplacement(t *testing.T) {
+	n := newNode(t, head, "'/bin/true' helper relaunch cassandra launch.json")
+	inst := n.look()
+	inst.Launch.OnlyRelaunch = "JVM_EXTRA_OPTS"
+
+	n.runner.Observe(inst)
+	if got := n.runner.Facts().Problem; strings.Contains(got, "JVM_EXTRA_OPTS") {
+		t.Errorf("got the problem %q, want none about the option", got)
 	}
 }

@@ -156,6 +156,8 @@ func (r *Runner) check() string {
 		return describe(r.inst.WhyMoved())
 	case r.inst.Launch.NoRestart != "":
 		return r.inst.Launch.NoRestart
+	case r.inst.Launch.OnlyRelaunch != "" && HookProgram(r.Site.Hook) == "":
+		return r.inst.Launch.OnlyRelaunch
 	case settings == nil:
 		return "a TLS section of cassandra.yaml is not understood; `csm-agent inspect` shows the line"
 	}
