@@ -154,5 +154,13 @@ func (m *Manifest) RestartWarnings() (all []string) {
 	if isTrue(m.resource, "spec.canaryUpgrade") {
 		all = append(all, "with canaryUpgrade, a patch reaches only the first rack; remove it first")
 	}
+	if slices.ContainsFunc(m.levels(), restartsSeveralPods) {
+		all = append(all, "with maxUnavailable, a patch restarts several pods of a rack at once, which can take a quorum down; remove it first")
+	}
 	return all
+}
+
+// restartsSeveralPods reads maxUnavailable, which is a number of pods or a percentage of a rack (cass-operator 1.30).
+func restartsSeveralPods(level *yaml.Node) bool {
+	return !slices.Contains([]string{"", "null", "~", "0", "1"}, textAt(level, "maxUnavailable"))
 }

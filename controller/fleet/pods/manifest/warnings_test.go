@@ -30,6 +30,10 @@ func TestEachClientThatWouldBeCutOffIsNamed(t *testing.T) {
 		datacenter + "{podTemplateSpec: {spec: {containers: [" + probed + "]}}}":                           "runs cqlsh",
 		datacenter + "{canaryUpgrade: yes}":                                                                "only the first rack",
 		datacenter + "{canaryUpgrade: true}":                                                               "only the first rack",
+		datacenter + "{maxUnavailable: '100%'}":                                                            "several pods",
+		datacenter + "{maxUnavailable: 2}":                                                                 "several pods",
+		datacenter + "{maxUnavailable: 1, canaryUpgrade: true}":                                            "only the first rack",
+		k8ssandra + "{cassandra: {datacenters: [{maxUnavailable: 2}]}}":                                    "several pods",
 		datacenter + "{forceUpgradeRacks: [r1]}":                                                           "at once",
 	} {
 		m := must(Read([]byte("metadata: {name: prod}\n" + manifest)))
