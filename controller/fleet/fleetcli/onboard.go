@@ -102,7 +102,9 @@ func clusterRelease(a *cli.App) *cobra.Command {
 			}
 		}
 		if err := clusterChange(s, name, op.ReleaseCluster, "let go; hand "+to+" to its new owner"); err != nil {
-			if !s.DryRun {
+			if !s.DryRun && cli.MayHaveActed(err) {
+				s.Say("the cluster may be released, so keep %s; to try again, name another file with --out", to)
+			} else if !s.DryRun {
 				_ = os.Remove(to)
 			}
 			return err

@@ -15,8 +15,10 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // passwordFolder is a user whose commands share one passwords file. The test can act between their requests.
@@ -235,4 +237,38 @@ func TestPasswordsFromAPipeAreReadOnce(t *testing.T) {
 	if got == nil || got.Password != want {
 		t.Errorf("got the superuser %v, want the password %q", got, want)
 	}
+}
+
+// failWithoutOutcome answers as a controller whose read has taken too long.
+func failWithoutOutcome(out http.ResponseWriter, r *http.Request) {
+	rest.WriteProblem(out, r, fault.New(fault.Unavailable, "read-too-long", "the read took more than 5s and was stopped"))
+}
+
+func TestACommandFollowsTheRunThatBeganDespiteAnError(t *testing.T) {
+	t.Parallel()
+	f := newPasswordFolder(t)
+	f.onNext("secure", func(out http.ResponseWriter, r *http.Request) {
+		f.w.Handler.ServeHTTP(httptest.NewRecorder(), r)
+		failWithoutOutcome(out, r)
+	})
+
+	f.wantSaved(f.secureUntilSent("--app shop"))
+}
+
+func TestAnUnknownOutcomeKeepsThePasswords(t *testing.T) {
+	t.Parallel()
+	f := newPasswordFolder(t)
+	f.onNext("secure", failWithoutOutcome)
+
+	f.says(5, f.secure(t.Context(), "--app shop"), "may have begun")
+	f.wantFiles(1)
+}
+
+func TestAnUnknownOutcomeKeepsTheHandOverFile(t *testing.T) {
+	t.Parallel()
+	f := newPasswordFolder(t)
+	f.onNext("release", failWithoutOutcome)
+
+	f.says(5, f.run(f.words("cluster release prod --reason moved --yes --out "+f.file)...), "may be released")
+	f.wantFiles(1)
 }

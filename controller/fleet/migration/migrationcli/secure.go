@@ -199,10 +199,26 @@ func (x *securing) resumeOrStart() (err error) {
 	if err := x.generate(x.Session, p.Secure.Stages, p.Secure.Roles, false); err != nil {
 		return err
 	}
-	if err = x.start(p); err != nil && !fault.Is(err, fault.Unknown) && cli.PendingApproval(err) == "" {
+
+	switch err = x.start(p); {
+	case cli.MayHaveActed(err):
+		return x.findStarted(err)
+	case err != nil && cli.PendingApproval(err) == "":
 		x.withdraw(x.Session)
 	}
 	return err
+}
+
+// findStarted continues with the run, if the request that failed has started one.
+func (x *securing) findStarted(failure error) (err error) {
+	x.m, x.raw, err = x.newest()
+	if err != nil || !x.m.EndTime.IsZero() {
+		x.Say("the run may have begun, so keep %s; `%s` continues or starts it", x.file, x.again())
+		return failure
+	}
+
+	x.Say("%s has begun, despite an error: %s", resource.Last(x.m.Name), ui.OneLine(fault.From(failure).Message))
+	return x.resume()
 }
 
 func (x *securing) start(p api.MigrationPlan) (err error) {
