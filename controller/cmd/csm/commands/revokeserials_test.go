@@ -48,7 +48,7 @@ func TestRevocationsAfterTheBackupAreRepeated(t *testing.T) {
 	u.file("changed.jsonl", strings.ReplaceAll(string(u.read(u.path("audit.jsonl"))), "superseded", "keyCompromise"))
 	u.prints(2, "certificate revoke --from ~/changed.jsonl --yes", "nothing was revoked")
 	u.prints(0, "certificate revoke --from ~/audit.jsonl --yes", "revoked: 1", "revoked before: 2")
-	u.prints(0, "certificate revoke ~/stolen.pem --why keyCompromise --yes", "revoked: 1")
+	u.prints(0, "certificate revoke ~/stolen.pem --why keyCompromise --yes", "revoked: 1", "unknown to CSM: 1")
 	for _, name := range []string{"audited", "stolen"} {
 		u.prints(3, "certificate issue --ca root --out ~/again.pem --csr ~/"+name+".example.csr", "compromised")
 	}

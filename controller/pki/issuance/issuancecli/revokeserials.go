@@ -81,13 +81,16 @@ func revokeSerials(s *cli.Session, all []api.SerialRevocation, skipped []string)
 		return op.RevokeSerials(s.TenantName(), api.RevokeSerialsBody{Revocations: some})
 	}
 	var missing []api.SerialRevocation
-	unchanged, notice := 0, ""
+	unchanged, unknown, notice := 0, 0, ""
 	for some := range slices.Chunk(all, serialsPerRequest) {
 		preview, _, err := cli.Get(s, request(some).With(op.ValidateOnly()))
 		if err != nil {
 			return err
 		}
 		for i, o := range preview.Outcomes {
+			if o.Problem == "" && o.Certificate == "" {
+				unknown++
+			}
 			switch o.Outcome {
 			case "revoked":
 				missing, notice = append(missing, some[i]), preview.Notice
@@ -116,11 +119,16 @@ func revokeSerials(s *cli.Session, all []api.SerialRevocation, skipped []string)
 		p.Add("revoked", "%s", countCertificates(done))
 	}
 	p.Add("revoked before", "%s", countCertificates(unchanged))
+	if unknown > 0 {
+		p.Add("unknown to CSM", "%s; expect that only after a restore or an import, and otherwise check the serial number and the issuer",
+			countCertificates(unknown))
+	}
 	skipped = slices.Compact(slices.Sorted(slices.Values(skipped)))
 	for _, problem := range skipped {
 		p.Add("skipped", "%s", problem)
 	}
-	err := s.Print(ui.View{Object: map[string]any{"revoked": done, "unchanged": unchanged, "skipped": skipped}, Pairs: p, Note: notice})
+	counts := map[string]any{"revoked": done, "unchanged": unchanged, "unknown": unknown, "skipped": skipped}
+	err := s.Print(ui.View{Object: counts, Pairs: p, Note: notice})
 	if err != nil || len(skipped) == 0 || s.DryRun {
 		return err
 	}
