@@ -60,7 +60,7 @@ func recoverCommand() *cobra.Command {
 				return err
 			}
 			next := "csm-controller run"
-			if res.ReadOnly {
+			if res.Rehearsal {
 				next += "; then export what it has issued, stop it, and run reset-identity here"
 			}
 			if len(res.Excluded) > 0 {
@@ -73,7 +73,7 @@ func recoverCommand() *cobra.Command {
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be done and what may be lost; change nothing")
 	c.Flags().BoolVar(&o.RolledBack, "rolled-back", false,
 		"the state was put back from a disk snapshot, and agents have seen a later one")
-	c.Flags().BoolVar(&o.ReadOnly, "rehearsal", false,
+	c.Flags().BoolVar(&o.Rehearsal, "rehearsal", false,
 		"turn a controller that an earlier recovery has stopped into a read-only copy, to see what it issued")
 	c.MarkFlagsMutuallyExclusive("rehearsal", "rolled-back")
 	c.Flags().StringVar(&o.Plan, "plan", "", "hash of the plan that --dry-run printed")
@@ -87,11 +87,11 @@ func recoverPairs(p recovery.RecoverPlan, now time.Time) cli.Pairs {
 	out.Add("system", "%s", p.SystemID)
 	out.Add("goes on alone", "%s, with all entries up to %d", p.Controller, p.Last)
 	out.Add("newest entry", "%s (%s)", p.Newest.Format(time.RFC3339), cli.Ago(now, p.Newest))
-	if p.SupersededBy != "" && !p.ReadOnly {
+	if p.SupersededBy != "" && !p.Rehearsal {
 		out.Add("warning", "%s has already recovered the system. Unless it is lost too, this makes a second system that it cannot stop. "+
 			"To see what %s issued, add --rehearsal", p.SupersededBy, p.Controller)
 	}
-	if p.ReadOnly {
+	if p.Rehearsal {
 		out.Add("read-only", "for good: it signs and changes nothing, and serves no agent or revocation list")
 	} else if p.RolledBack {
 		out.Add("lost", "all changes between the disk snapshot and its restore: certificates, revocations, freezes, joins, rotations")

@@ -52,7 +52,7 @@ type RecoverPlan struct {
 	RolledBack bool `json:"rolledBack,omitempty"`
 	// SupersededBy is the controller that has already recovered the system without this one.
 	SupersededBy string `json:"supersededBy,omitempty"`
-	ReadOnly     bool   `json:"readOnly,omitempty"`
+	Rehearsal    bool   `json:"rehearsal,omitempty"`
 	Hash         string `json:"plan"`
 }
 
@@ -108,8 +108,8 @@ type RecoverOptions struct {
 	// RolledBack means that the data folder was reset to an earlier copy. It lets a system with a single controller
 	// recover too.
 	RolledBack bool
-	// ReadOnly turns a controller that an earlier recovery has stopped into a rehearsal copy, which forms no second system.
-	ReadOnly bool
+	// Rehearsal turns a controller that an earlier recovery has stopped into a rehearsal copy, which forms no second system.
+	Rehearsal bool
 	// Plan is the hash of the plan that the operator has read.
 	Plan string
 	// Shares are the custodians' shares, needed if no other seal opens this controller.
@@ -127,7 +127,7 @@ func PlanRecover(ctx context.Context, cfg settings.Config, o RecoverOptions, log
 }
 
 // supersededBy returns the controller whose recovery has stopped this one, or "". Only a stopped one may become read-only.
-func (s *survivor) supersededBy(readOnly bool) (string, error) {
+func (s *survivor) supersededBy(rehearsal bool) (string, error) {
 	stop, err := superseded.Load(s.dir)
 	if err != nil {
 		return "", err
@@ -136,7 +136,7 @@ func (s *survivor) supersededBy(readOnly bool) (string, error) {
 		return stop.RecoveredBy, nil
 	}
 
-	if readOnly && !s.in.Rehearsal { // an interrupted attempt has already marked the folder
+	if rehearsal && !s.in.Rehearsal { // an interrupted attempt has already marked the folder
 		return "", fault.New(fault.Refused, "not-superseded", "no recovery has stopped %s, so the system may still need it", s.in.Name).
 			Do("to read a copy of the system, run `csm-controller backup restore FILE --recovery-share KEY --rehearsal` on another host")
 	}
@@ -146,8 +146,8 @@ func (s *survivor) supersededBy(readOnly bool) (string, error) {
 func (s *survivor) plan(ctx context.Context, o RecoverOptions) (self *members.Member, p RecoverPlan, err error) {
 	rolledBack := o.RolledBack
 	p = RecoverPlan{SystemID: s.in.SystemID, Controller: s.in.Name, Excluded: []string{}, Answering: []string{}, RolledBack: rolledBack,
-		ReadOnly: o.ReadOnly}
-	if p.SupersededBy, err = s.supersededBy(o.ReadOnly); err != nil {
+		Rehearsal: o.Rehearsal}
+	if p.SupersededBy, err = s.supersededBy(o.Rehearsal); err != nil {
 		return nil, p, err
 	}
 
@@ -191,7 +191,7 @@ func (s *survivor) plan(ctx context.Context, o RecoverOptions) (self *members.Me
 			"%s is the only controller, so there is nothing to recover", s.in.Name).
 			Do("start it: csm-controller run. If its disk was put back from a snapshot, add --rolled-back")
 	}
-	if o.ReadOnly { // the others are not affected, so they may run
+	if o.Rehearsal { // the others are not affected, so they may run
 		p.Excluded = []string{}
 		p.Hash = p.hash()
 		return self, p, nil
@@ -292,7 +292,7 @@ func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *sl
 	}
 	res.Era = era.Era
 
-	if o.ReadOnly { // before the stop is deleted, so that no interruption leaves a folder that serves
+	if o.Rehearsal { // before the stop is deleted, so that no interruption leaves a folder that serves
 		s.in.Rehearsal = true
 		if err := s.dir.Finish(s.in); err != nil {
 			return res, err
