@@ -162,5 +162,5 @@ func (m *Manifest) RestartWarnings() (all []string) {
 
 // restartsSeveralPods reads maxUnavailable, which is a number of pods or a percentage of a rack (cass-operator 1.30).
 func restartsSeveralPods(level *yaml.Node) bool {
-	return !slices.Contains([]string{"", "null", "~", "0", "1"}, textAt(level, "maxUnavailable"))
+	return !slices.Contains([]string{"", "0", "1"}, textAt(level, "maxUnavailable"))
 }
