@@ -1,6 +1,7 @@
 package fleet_test
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -209,4 +210,17 @@ func TestRevocationIsFinalAndNeedsAReason(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantReason(t, c.Allowed(), "agent-revoked")
+}
+
+func TestEveryUsableTokenIsListed(t *testing.T) {
+	t.Parallel()
+	const want = 1001
+	w := newWorld(t)
+	for i := range want {
+		w.token("n"+strconv.Itoa(i), joining.TokenSpec{})
+	}
+
+	if got, err := w.ListTokens(ctx, cluster); err != nil || len(got) != want {
+		t.Errorf("got %d tokens and %v, want %d", len(got), err, want)
+	}
 }

@@ -310,6 +310,6 @@ func (j *Joining) readJoinRequests(ctx context.Context, where string, args ...an
 			j.Ring, j.HostID, j.Listen = facts.ClusterName, facts.HostId, facts.ListenAddress
 			return j, nil
 		}, `SELECT name, method, cluster, node, key_sha256, cassandra_key_sha256, anchor, token, names, attested, doubts, peer, instance, state, decider, reason, created_ms, seen_ms, decided_ms, revision
-			FROM join_requests WHERE `+where+` ORDER BY name LIMIT 1000`, args...)
+			FROM join_requests WHERE `+where+` ORDER BY name`, args...)
 	})
 }

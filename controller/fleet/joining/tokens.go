@@ -148,7 +148,7 @@ func (j *Joining) readTokens(ctx context.Context, q state.Querier, where string,
 		return t, err
 	}, `SELECT t.name, t.node, t.method, coalesce(n.names, '{}'), t.uses, t.used, t.rejoin, t.revoked, t.expires_ms, t.creator, t.created_ms,
 			coalesce((SELECT u.confirmed FROM node_token_uses u WHERE u.token = t.name ORDER BY u.used_ms DESC, u.key_sha256 LIMIT 1), '')
-		FROM node_tokens t LEFT JOIN nodes n ON n.name = t.node WHERE `+where+` ORDER BY t.created_ms DESC, t.name LIMIT 1000`, args...)
+		FROM node_tokens t LEFT JOIN nodes n ON n.name = t.node WHERE `+where+` ORDER BY t.created_ms DESC, t.name`, args...)
 
 	for i, t := range tokens {
 		if err == nil && t.Method == MethodNetwork {

@@ -66,7 +66,8 @@ type SecureProof struct {
 func (m Migrations) IsUnused(ctx context.Context, cluster string) (bool, error) {
 	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (bool, error) {
 		seen, err := ring.Clients(ctx, q, cluster)
-		return len(seen.Looks) == 1 && seen.Looks[0].Unseen == "" && !slices.ContainsFunc(seen.Clients, isApplication), err
+		isListed := len(seen.Looks) == 1 && seen.Looks[0].Unseen == "" && !seen.Looks[0].Truncated
+		return isListed && !slices.ContainsFunc(seen.Clients, isApplication), err
 	})
 }
 
