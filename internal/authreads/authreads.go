@@ -7,8 +7,6 @@
 // An empty level is unknown, or one that a change leaves alone.
 package authreads
 
-import "github.com/cassandra-security-manager/csm/shared/release"
-
 // Key is the option of cassandra.yaml. Default and OneReplica are the levels between which CSM changes it.
 const (
 	Key        = "auth_read_consistency_level"
@@ -18,14 +16,6 @@ const (
 
 // SmallDatacenter is the most nodes of a data centre that gets OneReplica.
 const SmallDatacenter = 2
-
-// InEffect returns the level at which a Cassandra of this version reads roles. Releases before 4.1 lack the option.
-func InEffect(level, version string) string {
-	if v, known := release.Parse(version); known && v.Before(release.Release{Major: 4, Minor: 1}) {
-		return OneReplica
-	}
-	return level
-}
 
 // Differ reports whether both levels are known and are not the same.
 func Differ(a, b string) bool { return a != b && a != "" && b != "" }

@@ -13686,6 +13686,9 @@ components:
           examples:
             - none
           type: string
+        restartOutage:
+          description: the outage of restarting each node in turn; only in the plan of a rotation
+          type: string
         restarts:
           examples:
             - 9, one node at a time

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
-	"github.com/cassandra-security-manager/csm/internal/authreads"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -81,7 +81,7 @@ func (r *run) loginOutages(f facts) func(m *member, pass int) string {
 		if s := cmp.Or(r.settingsAt(m, pass), runningSettings(n)); s != nil {
 			level = s.AuthReads
 		}
-		return picture.LoginOutage(m.node, authreads.InEffect(level, n.Version))
+		return picture.LoginOutage(m.node, ring.RoleReadLevel(level, n.Version))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/authreads"
@@ -20,7 +21,7 @@ var loginsNeedBoth = health.Define(health.Kind{Type: "logins-need-both-nodes", S
 
 // LoginsNeedQuorum reports whether a Cassandra of this version needs more than one replica to answer a login.
 func LoginsNeedQuorum(level, version string) bool {
-	level = authreads.InEffect(level, version)
+	level = ring.RoleReadLevel(level, version)
 	return level != authreads.OneReplica && level != "ONE"
 }
 

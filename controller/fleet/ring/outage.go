@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/internal/topology"
+	"github.com/cassandra-security-manager/csm/shared/release"
 )
 
 // This file words the outage of a plan whose nodes restart in turn. Apply does not use it.
@@ -69,6 +71,14 @@ func describeLevels(losses []topology.Loss) string {
 		levels = append(levels, "at QUORUM")
 	}
 	return strings.Join(levels, " and ")
+}
+
+// RoleReadLevel returns the level at which a Cassandra reads roles. Releases before 4.1 lack the option that configures it.
+func RoleReadLevel(configured, version string) string {
+	if v, known := release.Parse(version); known && v.Before(release.Release{Major: 4, Minor: 1}) {
+		return authreads.OneReplica
+	}
+	return configured
 }
 
 // LoginOutage says why logins can fail while a node restarts, or returns "". level is the one at which Cassandra reads roles.

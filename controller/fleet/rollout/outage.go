@@ -6,7 +6,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -34,7 +33,7 @@ func RestartOutage(p ring.Picture, nodes []move.Standing) Outage {
 		names = append(names, n.Node)
 
 		if s := tlschange.FromProto(n.Migration.GetRunning()); s != nil && s.HasLogins() {
-			logins = append(logins, p.LoginOutage(n.Node, authreads.InEffect(s.AuthReads, n.Version)))
+			logins = append(logins, p.LoginOutage(n.Node, ring.RoleReadLevel(s.AuthReads, n.Version)))
 		}
 	}
 	if len(names) == 0 {

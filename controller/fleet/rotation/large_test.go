@@ -7,7 +7,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // Apply reads this view for each claim, and the leader at each pass.

@@ -2867,6 +2867,7 @@ type PlanImpact struct {
 	Clients        string `json:"clients"`
 	Disrupts       bool   `json:"disrupts,omitzero"` // some queries can fail
 	Outage         string `json:"outage"`
+	RestartOutage  string `json:"restartOutage,omitzero"` // the outage of restarting each node in turn; only in the plan of a rotation
 	Restarts       string `json:"restarts"`
 	Time           string `json:"time"`
 }
