@@ -13,8 +13,17 @@ import (
 // Compile compiles a Java source file into a folder, for the runtimes of all releases. It sees none of Cassandra's classes: they differ
 // from release to release, and a program reaches them by reflection.
 func (t Tools) Compile(ctx context.Context, source, classes string) error {
-	out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(t.Java), "javac"), "--release", "11", "-d", classes,
-		source).CombinedOutput()
+	return t.compile(ctx, source, "-d", classes)
+}
+
+// CompileWithJars is like Compile for a program that imports Cassandra's classes, and so runs only with this release.
+func (d *Distribution) CompileWithJars(ctx context.Context, source, classes string) error {
+	return d.compile(ctx, source, "-d", classes, "-proc:none", "-cp", d.classpath())
+}
+
+func (t Tools) compile(ctx context.Context, source string, options ...string) error {
+	args := append(options, "--release", "11", source)
+	out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(t.Java), "javac"), args...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("compile %s: %w\n%s", source, err, tail(string(out), 10))
 	}
