@@ -116,13 +116,14 @@ TEST  = $(GO) test -vet=off
 FIXED = RAPID_SEED=$${RAPID_SEED:-1}
 # The tiers are described in CONTRIBUTING.md. test-slow runs all of IN_PROCESS but CORE.
 IN_PROCESS = ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./packaging/... ./test/checks/... \
-	./test/cmd/... ./test/harness/... ./test/faults ./test/model/placement ./test/model/mutants ./test/model/securing ./test/interop/conformance
+	./test/cmd/... ./test/harness/... ./test/faults ./test/model/placement ./test/model/mutants ./test/model/replicas \
+	./test/model/securing ./test/interop/conformance
 # make test takes the core: what a certificate passes from its CA to Cassandra's ports, securing, and the replicated state.
 CORE = $(addprefix ./agent/,cassandra/... connection guard join links node/... probe relaunch restart selfcheck setup state supervisor survey yamledit) \
 	$(addprefix ./controller/fleet/,. agentapi migration/canary move protection ring rollout rotation/phases) \
 	$(addprefix ./controller/,pki/authority pki/issuance pki/revocation platform/consensus/wal platform/state access/rbac) \
 	$(addprefix ./shared/,algorithm atomicfile certificate identity keystore tlschange validation) \
-	./internal/cql ./internal/jmx ./internal/probe ./test/model/securing ./test/checks/documents
+	./internal/cql ./internal/jmx ./internal/probe ./internal/topology ./test/model/replicas ./test/model/securing ./test/checks/documents
 TESTED = $(GO) list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}'
 QUICK  = $$($(TESTED) $(CORE))
 SLOW   = $$($(TESTED) $(IN_PROCESS) | grep -vxF "$$($(TESTED) $(CORE) ./test/checks/alerts)")
