@@ -6,9 +6,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,6 +29,7 @@ import (
 const shortJob = "127.0.0.77"
 
 // A busyRing has six nodes in three racks, an application at LOCAL_QUORUM, and repairs in a loop.
+// It uses PropertyFileSnitch, so the agents can learn the racks only from the running Cassandra.
 type busyRing struct {
 	system
 	load      *plainring.Load
@@ -37,7 +40,8 @@ type busyRing struct {
 
 func TestABusyRingIsSecuredByRackRenewedAndRotated(t *testing.T) {
 	withHints := strings.NewReplacer("hinted_handoff_enabled: false", "hinted_handoff_enabled: true")
-	r := &busyRing{system: start(t, plainring.Options{Nodes: 6, Racks: 3, Seeds: 2, Env: true, Edit: withHints})}
+	r := &busyRing{system: start(t, plainring.Options{Nodes: 6, Racks: 3, Seeds: 2, TopologyFile: true, Env: true, Edit: withHints})}
+	r.checkNoRackFile()
 
 	var err error
 	r.load, err = plainring.StartLoad(r.ctx, atLocalQuorum(r.Driver(nil)))
@@ -65,6 +69,15 @@ func TestABusyRingIsSecuredByRackRenewedAndRotated(t *testing.T) {
 	t.Logf("%d queries, of which the driver sent %d to a second node", queries.Sent, queries.Retried)
 	if queries.Sent == 0 || queries.Failed > 0 {
 		t.Errorf("got %d failed queries of %d, want none: %v", queries.Failed, queries.Sent, queries.Errors)
+	}
+}
+
+func (r *busyRing) checkNoRackFile() {
+	for _, n := range r.Ring.Nodes {
+		path := filepath.Join(filepath.Dir(n.Config), "cassandra-rackdc.properties")
+		if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
+			r.t.Fatalf("stat %s: got %v, want no such file", path, err)
+		}
 	}
 }
 
@@ -115,6 +128,9 @@ func (r *busyRing) until(reached func(plainring.Status) bool) plainring.Status {
 	return m
 }
 
+// noOutageOfShop matches an outage line that begins with "none" and names the application's keyspace.
+var noOutageOfShop = regexp.MustCompile(`(?m)^ *outage: +none\b.*\bshop\b`)
+
 // beginWithANodeDown starts the run while n4 is down. Only n1 is in its rack.
 func (r *busyRing) beginWithANodeDown() {
 	down, keeper := r.Ring.Nodes[3], r.Ring.Nodes[1]
@@ -129,6 +145,9 @@ func (r *busyRing) beginWithANodeDown() {
 		}
 		if !strings.Contains(plan, "until you start n4") {
 			return fmt.Errorf("got the plan %s, want one that names n4", plan)
+		}
+		if !noOutageOfShop.MatchString(plan) {
+			return fmt.Errorf("got the plan %s, want an outage that begins with none and names the keyspace shop", plan)
 		}
 
 		r.t.Log(plan)

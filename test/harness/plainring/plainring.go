@@ -39,9 +39,10 @@ type Options struct {
 	Release            ring.Release
 	Nodes, Controllers int
 	Passwords          bool
-	// Seeds, Racks and Datacenters are as in ring.Options.
+	// Seeds, Racks, Datacenters and TopologyFile are as in ring.Options.
 	Seeds, Racks int
 	Datacenters  []string
+	TopologyFile bool
 	// Edit changes each cassandra.yaml before the first start. It may be nil.
 	Edit *strings.Replacer
 	// Env gives each node a cassandra-env.sh.
@@ -161,7 +162,7 @@ func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
 		return err
 	}
 	o := ring.Options{Dir: filepath.Join(s.Dir, "ring"), Cluster: "shop", Plaintext: s.Equip == nil, Passwords: s.Passwords,
-		Datacenters: s.Datacenters, Seeds: s.Seeds, Racks: s.Racks}
+		Datacenters: s.Datacenters, Seeds: s.Seeds, Racks: s.Racks, TopologyFile: s.TopologyFile}
 	for n := range s.Nodes {
 		o.Addresses = append(o.Addresses, hosts.Host(n+1))
 	}

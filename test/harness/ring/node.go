@@ -48,7 +48,8 @@ type Node struct {
 	process *process.Process
 	ready   int64
 	// plaintext nodes start without the stores above.
-	plaintext bool
+	plaintext       bool
+	hasTopologyFile bool
 }
 
 func (n *Node) rackdc() string {
@@ -79,7 +80,7 @@ func (n *Node) Start() error {
 func (n *Node) Command() ([]string, error) { return n.dist.daemonArgs(n, false) }
 
 // daemonArgs is the whole command line; record makes the class archive instead of using it. Class data sharing needs
-// the same class path each time, so the path never depends on the node, and the rack file is named by a property.
+// the same start of the class path each time, so a property names the rack file, and a node's own folder comes last.
 func (d *Distribution) daemonArgs(n *Node, record bool) ([]string, error) {
 	jamm, err := d.jamm()
 	if err != nil {
@@ -100,13 +101,21 @@ func (d *Distribution) daemonArgs(n *Node, record bool) ([]string, error) {
 			args = append(args, "-XX:SharedArchiveFile="+d.archive(), "-Xshare:auto")
 		}
 	}
+
+	classpath := d.classpath()
+	if n.hasTopologyFile {
+		classpath += ":" + filepath.Dir(n.Config) // PropertyFileSnitch looks nowhere else
+	} else {
+		args = append(args, "-Dcassandra-rackdc.properties=file://"+n.rackdc())
+	}
+
 	args = append(args,
-		"-Dcassandra-foreground=yes", "-Dcassandra.config=file://"+n.Config, "-Dcassandra-rackdc.properties=file://"+n.rackdc(),
+		"-Dcassandra-foreground=yes", "-Dcassandra.config=file://"+n.Config,
 		"-Dcassandra.storagedir="+filepath.Join(n.Dir, "data"), "-Dcassandra.logdir="+filepath.Join(n.Dir, "logs"),
 		"-Djava.io.tmpdir="+n.Dir, // a killed JVM leaves its native libraries there
 		"-Dlogback.configurationFile=file:"+filepath.Join(d.Dir, "logback.xml"), fmt.Sprintf("-Dcassandra.jmx.local.port=%d", n.JMX),
 		"-Dcassandra.ring_delay_ms=20000", "-Dcassandra.skip_wait_for_gossip_to_settle=0", "-Dcassandra.memtable.row_overhead_size=180")
-	return n.withEnv(append(append(args, n.JVM...), "-cp", d.classpath(), "org.apache.cassandra.service.CassandraDaemon"))
+	return n.withEnv(append(append(args, n.JVM...), "-cp", classpath, "org.apache.cassandra.service.CassandraDaemon"))
 }
 
 // WaitReady waits until the node started last takes clients.

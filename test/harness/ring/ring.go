@@ -49,6 +49,8 @@ type Options struct {
 	Datacenters []string
 	// Racks, if it is set, is how many racks a data centre has before its next node is in r1 again.
 	Racks int
+	// TopologyFile selects PropertyFileSnitch. Each node then has cassandra-topology.properties and no cassandra-rackdc.properties.
+	TopologyFile bool
 	// Formats are the store formats of the nodes, again from the first one when there are more nodes; empty means the package's.
 	Formats []string
 	// Seeds is how many of the first nodes are seeds; 0 means one. An only seed waits five seconds at each restart.
@@ -95,7 +97,7 @@ func New(dist *Distribution, o Options) (*Ring, error) {
 		}
 		r.Nodes = append(r.Nodes, n)
 	}
-	return r, nil
+	return r, r.writeTopology()
 }
 
 // maxNodes is what a machine of two cores and some GB carries.
@@ -111,7 +113,7 @@ func (r *Ring) Add(address netip.Addr, datacenter string) (*Node, error) {
 		return nil, err
 	}
 	r.Nodes = append(r.Nodes, n)
-	return n, nil
+	return n, r.writeTopology()
 }
 
 // node writes a node's configuration; without a token it bootstraps.
@@ -140,7 +142,7 @@ func (r *Ring) node(address netip.Addr, datacenter, token string) (*Node, error)
 		Stores:   filepath.Join(dir, "tls"),
 		Keystore: filepath.Join(dir, "tls", "keystore."+ext), Truststore: filepath.Join(dir, "tls", "truststore."+ext),
 		Log: filepath.Join(dir, "logs", "system.log"), Nodetool: filepath.Join(dir, "bin", "nodetool"),
-		dist: r.dist, plaintext: r.Plaintext,
+		dist: r.dist, plaintext: r.Plaintext, hasTopologyFile: r.TopologyFile,
 	}
 	if r.Passwords {
 		// Roles on each node, and the first of them at once.
@@ -158,7 +160,10 @@ func (r *Ring) Rebuild(n *Node) error {
 	if err := os.RemoveAll(n.Dir); err != nil {
 		return err
 	}
-	return r.write(n, "")
+	if err := r.write(n, ""); err != nil {
+		return err
+	}
+	return r.writeTopology()
 }
 
 // Upgrade gives a node another release for its next start, and replaces its configuration as a package manager may.
@@ -176,7 +181,7 @@ func (r *Ring) write(n *Node, token string) error {
 	}
 	err := render("cassandra.yaml.tmpl", n.Config, map[string]any{
 		"Cluster": r.Cluster, "Token": token, "Address": n.Address, "StoragePort": StoragePort, "NativePort": NativePort,
-		"Seeds":    r.seeds(),
+		"Seeds": r.seeds(), "TopologyFile": r.TopologyFile,
 		"Before40": r.dist.Release.Version < "4", "Before41": r.dist.Release.Version < "4.1",
 		"Passwords": r.Passwords, "PlaintextClients": r.PlaintextClients, "Plaintext": r.Plaintext,
 		"Format": n.Format, "DiskAccessMode": !strings.HasPrefix(r.dist.Release.Version, "4."), "Keystore": n.Keystore,
@@ -185,10 +190,31 @@ func (r *Ring) write(n *Node, token string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(n.rackdc(), fmt.Appendf(nil, "dc=%s\nrack=%s\n", n.Datacenter, n.Rack), 0o640); err != nil {
-		return err
+	if !r.TopologyFile {
+		if err := os.WriteFile(n.rackdc(), fmt.Appendf(nil, "dc=%s\nrack=%s\n", n.Datacenter, n.Rack), 0o640); err != nil {
+			return err
+		}
 	}
 	return r.dist.writeNodetool(n)
+}
+
+// writeTopology gives each node the places of all nodes, if the ring uses PropertyFileSnitch.
+func (r *Ring) writeTopology() error {
+	if !r.TopologyFile {
+		return nil
+	}
+
+	var places []byte
+	for _, n := range r.Nodes {
+		places = fmt.Appendf(places, "%s=%s:%s\n", n.Address, n.Datacenter, n.Rack)
+	}
+
+	for _, n := range r.Nodes {
+		if err := os.WriteFile(filepath.Join(filepath.Dir(n.Config), "cassandra-topology.properties"), places, 0o640); err != nil {
+			return fmt.Errorf("write the topology of %s: %w", n.Name, err)
+		}
+	}
+	return nil
 }
 
 func (r *Ring) seeds() string {
