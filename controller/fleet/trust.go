@@ -117,7 +117,7 @@ func (f *Fleet) externalAnchors(ctx context.Context, q state.Querier, where stri
 		a.Rule = &x
 		return a, a.Read(der)
 	}, `SELECT trust_domain, cluster, der, owner, reason, rule, expires_ms, creator, created_ms, revision FROM external_anchors WHERE `+
-		where+` ORDER BY name LIMIT 1000`, args...)
+		where+` ORDER BY name`, args...)
 }
 
 // GetAnchor reads one anchor.

@@ -129,7 +129,7 @@ func WithdrawPeers(a *state.Apply, cluster string, sums [][]byte) error {
 func ClustersTrusting(ctx context.Context, q state.Querier, sums [][]byte) (out []string, err error) {
 	for _, sum := range sums {
 		names, err := state.Collect(ctx, q, state.Text,
-			`SELECT c.name FROM clusters c JOIN trust_anchors t ON t.trust_domain = c.trust_domain WHERE t.sha256 = ? ORDER BY c.name LIMIT 1000`, sum)
+			`SELECT c.name FROM clusters c JOIN trust_anchors t ON t.trust_domain = c.trust_domain WHERE t.sha256 = ?`, sum)
 		if err != nil {
 			return nil, err
 		}
