@@ -27,6 +27,7 @@ func (r *reader) addresses(top *snakeyaml.Mapping) {
 			Message: "listen_address is a wildcard, which Cassandra refuses", Remedy: "set the address that peers connect to"})
 	}
 	i.Broadcast = r.address(top, "broadcast_address", "", func() (netip.Addr, error) { return r.broadcastUnset(top), nil })
+	i.PrefersLocal = r.prefersLocal(top)
 	rpcAddress, rpcInterface, rpcBroadcast := r.rpcOptions(top)
 	i.RPC = r.address(top, rpcAddress, rpcInterface, func() (netip.Addr, error) { return i.Listen, nil })
 	i.BroadcastRPC = r.address(top, rpcBroadcast, "", func() (netip.Addr, error) {

@@ -74,6 +74,8 @@ type Instance struct {
 	Listen, Broadcast netip.Addr
 	// RPC is where CQL listens and may be 0.0.0.0. BroadcastRPC is the address advertised to drivers.
 	RPC, BroadcastRPC netip.Addr
+	// PrefersLocal is true if Cassandra dials the peers of its data centre at their listen address.
+	PrefersLocal bool
 	// HostNames are the names that stand for those addresses and for the seeds.
 	HostNames []HostName
 	// Seeds are the entries of seed_provider, without their ports.

@@ -1,6 +1,7 @@
 package cassandra
 
 import (
+	"cmp"
 	"net/netip"
 	"strings"
 
@@ -8,7 +9,7 @@ import (
 )
 
 // ParseSchemaVersions reads the lines `VERSION: [ADDRESS, ...]` of `nodetool describecluster`. The version of a member that did
-// not answer is empty.
+// not answer is empty. Of two members on one address, one that answered counts.
 func ParseSchemaVersions(out string) (map[netip.Addr]string, error) {
 	versions := map[netip.Addr]string{}
 	for line := range strings.Lines(out) {
@@ -21,7 +22,7 @@ func ParseSchemaVersions(out string) (map[netip.Addr]string, error) {
 
 		for member := range strings.SplitSeq(strings.TrimSuffix(list, "]"), ", ") {
 			if address := parseAddress(member); address.IsValid() {
-				versions[address] = version
+				versions[address] = cmp.Or(versions[address], version)
 			}
 		}
 	}

@@ -3,7 +3,6 @@ package install
 import (
 	"context"
 	"net/netip"
-	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -23,21 +22,23 @@ func (t *transaction) identityAccepted(ctx context.Context) error {
 	if id == cassandra.PeerIdentity(t.old.key.Leaf()) {
 		return nil
 	}
-	if len(t.plan.Members) == 0 {
+	if !t.plan.IsRingListed {
 		return fault.New(fault.Unavailable, "ring-unknown",
 			"the agent cannot list the ring, so it cannot check that every node trusts %s", id).
 			Do("check that `nodetool status` works for the agent: `csm-agent doctor`")
 	}
-	own := inst.InternodePort()
-	others := slices.DeleteFunc(slices.Clone(t.plan.Members), func(a netip.Addr) bool { return a == inst.Listen || a == inst.Broadcast })
-	for _, address := range append([]netip.Addr{own.Address}, others...) {
-		r, err := t.probe(ctx, cassandra.Port{Kind: own.Kind, Address: address, Port: own.Port}, t.new, [32]byte{})
+	ports := []cassandra.Port{inst.InternodePort()}
+	for _, p := range t.plan.Peers {
+		ports = append(ports, cassandra.Port{Kind: ports[0].Kind, Address: p.Dial.Addr(), Port: p.Dial.Port()})
+	}
+	for _, port := range ports {
+		r, err := t.probe(ctx, port, t.new, [32]byte{})
 		if err != nil {
 			return err
 		}
 		if r.Verdict != agentv1.Verdict_VERDICT_ACCEPTED {
 			return fault.New(fault.Refused, "identity-not-trusted", "%s does not accept a certificate with the identity %s: %s",
-				address, id, r.Detail).
+				netip.AddrPortFrom(port.Address, port.Port), id, r.Detail).
 				Do("add the identity to trusted_peer_identities on every node, restart them one by one, and wait until all are up; nothing was changed")
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"crypto"
 	"crypto/x509"
 	"log/slog"
-	"net/netip"
 	"sync"
 	"time"
 
@@ -70,7 +69,7 @@ type Options struct {
 	// ProveFor is how long a probe is retried while the port does not answer; 0 means 15 s. ProveEvery is the delay
 	// between attempts; 0 means 1 s.
 	ProveFor, ProveEvery time.Duration
-	// NeighbourFor bounds the neighbour's proof; 0 is 60 s. HOLD and freeze shorten it to HoldGrace.
+	// NeighbourFor bounds the neighbour's proof; 0 is DefaultNeighbourFor. HOLD and freeze shorten it to HoldGrace.
 	NeighbourFor time.Duration
 	// Poll means that only Cassandra's own poll reloads the stores. Run waits up to PollBound for it, and as long again
 	// in a rollback. It checks the ports every PollEvery; 0 means 20 s. The Reloader must then do no reload: it is only
@@ -81,6 +80,9 @@ type Options struct {
 	// ends.
 	Waiting func(store string, until time.Time)
 }
+
+// DefaultNeighbourFor leaves time to ask several neighbours.
+const DefaultNeighbourFor = time.Minute
 
 // Neighbour asks other nodes to verify what this node serves, and waits for their answers. It returns no proof and no
 // error if no other node could do so. The local proof is then enough.
@@ -117,8 +119,9 @@ type Plan struct {
 	GiveBack [32]byte
 	// Names are the names that the target requires, in addition to Instance.RequiredNamesFor.
 	Names certificate.Names
-	// Members are the addresses of the ring. Each must accept a certificate that changes the node's SPIFFE identity.
-	Members []netip.Addr
+	// Peers must each accept a certificate that changes the node's SPIFFE identity. They are unknown unless IsRingListed.
+	Peers        []cassandra.Peer
+	IsRingListed bool
 	// MinRemaining is the minimum remaining lifetime of the new leaf; 0 means 24 h.
 	MinRemaining time.Duration
 	// Given is true if the controllers issued the current leaf. The plan's anchors that are already in the truststore
@@ -195,7 +198,7 @@ func New(o Options) (*Installer, error) {
 	}
 	o.ProveFor = orElse(o.ProveFor, 15*time.Second)
 	o.ProveEvery = orElse(o.ProveEvery, time.Second)
-	o.NeighbourFor = orElse(o.NeighbourFor, 60*time.Second)
+	o.NeighbourFor = orElse(o.NeighbourFor, DefaultNeighbourFor)
 	o.PollEvery = orElse(o.PollEvery, 20*time.Second)
 	if o.Waiting == nil {
 		o.Waiting = func(string, time.Time) {}

@@ -215,7 +215,10 @@ func TestANewIdentityIsInstalledOnlyIfEveryMemberAcceptsIt(t *testing.T) {
 	renew := func(members ...netip.Addr) error {
 		p := w.plan(2)
 		l := w.ca.Leaf(func(c *x509.Certificate) { c.URIs = []*url.URL{{Scheme: "spiffe", Host: "a.csm", Path: "/node/t/c/n"}} })
-		p.Key, p.Chain, p.Members = l.Key, l.Chain, members
+		p.Key, p.Chain, p.IsRingListed = l.Key, l.Chain, len(members) > 0
+		for _, m := range members {
+			p.Peers = append(p.Peers, cassandra.Peer{Dial: netip.AddrPortFrom(m, 7000)})
+		}
 		_, err := i.Run(context.Background(), p)
 		return err
 	}

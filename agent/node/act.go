@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/x509"
@@ -293,7 +294,10 @@ func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTar
 	p := install.Plan{Site: n.site(s), Claim: claim, Generation: t.Generation,
 		Given: len(f.LeafSha256) > 0 && bytes.Equal(f.LeafSha256, t.LeafSha256)}
 	p.NoWayBack = f.GetNotAfter() != nil && !n.now().Before(f.NotAfter.AsTime())
-	p.Neighbour, p.Members = n.neighbour(claim, s.Name), n.memberAddresses()
+	p.Neighbour = n.neighbour(claim, s.Name)
+	if p.Site.Instance.ChecksPeerIdentity() {
+		p.Peers, p.IsRingListed = n.peers(ctx, p.Site.Instance), len(n.memberAddresses()) > 0
+	}
 	var err error
 	if p.Anchors, err = n.anchorsOf(s); err != nil {
 		return p, err
@@ -378,8 +382,11 @@ func (n *Node) prove(ctx context.Context, s *cassandra.Store, a decide.Action) e
 	if err == nil {
 		var leaf [32]byte
 		copy(leaf[:], f.LeafSha256)
+		// The main loop reports nothing while it waits, and no step of a migration advances.
+		waiting, cancel := context.WithTimeout(ctx, cmp.Or(n.o.Install.NeighbourFor, install.DefaultNeighbourFor))
+		defer cancel()
 		var proofs []*agentv1.Proof
-		if proofs, err = n.neighbour(claim, s.Name)(ctx, leaf, s.Ports); err == nil {
+		if proofs, err = n.neighbour(claim, s.Name)(waiting, leaf, s.Ports); err == nil {
 			out.Proofs = append(out.Proofs, proofs...)
 			err = accepted(proofs, leaf)
 		}

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"net/netip"
 	"slices"
 	"sync"
 
@@ -15,47 +14,54 @@ import (
 
 const maxParallelHandshakes = 16
 
-// dialPeers dials each other member as Cassandra will: with the node's stores, versions and suites. One neighbour is not
-// enough, because two nodes may both suit a third and not each other. It returns the first peer that failed, and why.
-// If none failed, it returns any peer.
-func (n *Node) dialPeers(ctx context.Context, inst *cassandra.Instance, members []netip.Addr) (peer, failure string) {
+// dialPeers dials each other member as Cassandra will: at its address, with the node's stores, versions and suites. One neighbour
+// is not enough, because two nodes may both suit a third and not each other. It records in c the first peer that failed, and why.
+// If none failed, it records any peer.
+func (n *Node) dialPeers(ctx context.Context, inst *cassandra.Instance, peers []cassandra.Peer, c *agentv1.LinkCheck) {
 	const kind = agentv1.PortKind_PORT_KIND_INTERNODE
-	peers := peersAfter(inst.Broadcast, members)
 	if len(peers) == 0 {
-		return "", ""
+		return
 	}
+
+	c.HandshakePeer = peerName(inst, peers[0])
 	own, err := n.ownCertificate(inst, kind)
 	if err != nil {
-		return peers[0].String(), clip.Bytes(err.Error(), 500)
+		c.HandshakeError = clip.Bytes(err.Error(), 500)
+		return
 	}
-	q := probe.Request{Kind: kind, Port: inst.StoragePort, Local: local(inst), Certificate: own, Offer: inst.LinkOffer,
+
+	q := probe.Request{Kind: kind, Local: local(inst), Certificate: own, Offer: inst.LinkOffer,
 		Roots: install.Trusted(storeFor(inst, kind)), Now: n.now}
 	for batch := range slices.Chunk(peers, maxParallelHandshakes) {
-		failures := make([]string, len(batch))
+		results := make([]probe.Result, len(batch))
 		var wg sync.WaitGroup
 		for i, peer := range batch {
-			wg.Go(func() { failures[i] = n.handshake(ctx, q, peer, inst.Internode.EndpointVerification) })
+			q := q
+			q.Address, q.Port = peer.Dial.Addr().String(), peer.Dial.Port()
+			wg.Go(func() { results[i] = n.o.Probe(ctx, q) })
 		}
 		wg.Wait()
-		if i := slices.IndexFunc(failures, func(why string) bool { return why != "" }); i >= 0 {
-			return batch[i].String(), clip.Bytes(failures[i], 500)
+
+		for i, r := range results {
+			if why := whyLinkFails(r, batch[i], inst.Internode.EndpointVerification); why != "" {
+				c.HandshakePeer, c.HandshakeError, c.HandshakeUnanswered = peerName(inst, batch[i]), clip.Bytes(why, 500), r.Unanswered
+				return
+			}
 		}
 	}
-	return peers[0].String(), ""
 }
 
-// peersAfter returns the other members, beginning after own, so that the nodes do not all dial the same one first.
-func peersAfter(own netip.Addr, members []netip.Addr) []netip.Addr {
-	members = slices.DeleteFunc(members, func(a netip.Addr) bool { return a == own })
-	slices.SortFunc(members, netip.Addr.Compare)
-	at, _ := slices.BinarySearchFunc(members, own, netip.Addr.Compare)
-	return slices.Concat(members[at:], members[:at])
+// peerName has the port only if it differs from this node's, because controllers look up a node's name by its bare address.
+func peerName(inst *cassandra.Instance, p cassandra.Peer) string {
+	if p.Member.Port() == inst.StoragePort {
+		return p.Member.Addr().String()
+	}
+	return p.Member.String()
 }
 
-// handshake returns why a link to the peer would fail, or "".
-func (n *Node) handshake(ctx context.Context, q probe.Request, peer netip.Addr, verifyEndpoint bool) string {
-	q.Address = peer.String()
-	switch r := n.o.Probe(ctx, q); {
+// whyLinkFails returns "" if Cassandra could link with the peer that gave r.
+func whyLinkFails(r probe.Result, peer cassandra.Peer, verifyEndpoint bool) string {
+	switch {
 	case r.Verdict == agentv1.Verdict_VERDICT_REFUSED && len(r.Chain) == 0:
 		return "it refuses the cipher_suites or accepted_protocols of this node (" + r.Detail + ")"
 	case r.Verdict != agentv1.Verdict_VERDICT_ACCEPTED:
@@ -64,7 +70,7 @@ func (n *Node) handshake(ctx context.Context, q probe.Request, peer netip.Addr, 
 		return "this node does not trust its certificate: " + r.Untrusted
 	case !r.Asked:
 		return "it asked for no certificate"
-	case verifyEndpoint && r.Chain[0].VerifyHostname(q.Address) != nil:
+	case verifyEndpoint && r.Chain[0].VerifyHostname(peer.Member.Addr().String()) != nil:
 		return "its certificate does not name that address"
 	}
 	return ""

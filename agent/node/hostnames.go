@@ -134,11 +134,18 @@ func (n *Node) tryHostNames(ctx context.Context, inst *cassandra.Instance) []sel
 		return nil
 	}
 
+	peers := n.peers(ctx, inst)
 	leafAt := func(address netip.Addr) *x509.Certificate {
 		if address == inst.Broadcast || address == inst.Listen {
 			return own.Leaf
 		}
-		served := n.o.Probe(ctx, probe.Request{Kind: kind, Address: address.String(), Port: inst.StoragePort, Local: local(inst),
+		at := slices.IndexFunc(peers, func(p cassandra.Peer) bool { return p.Member.Addr() == address })
+		if at < 0 { // another host has taken the name of a former seed
+			return nil
+		}
+
+		seed := peers[at].Dial
+		served := n.o.Probe(ctx, probe.Request{Kind: kind, Address: seed.Addr().String(), Port: seed.Port(), Local: local(inst),
 			Certificate: own, Offer: inst.LinkOffer, Now: n.now})
 		if len(served.Chain) == 0 {
 			return nil
@@ -149,7 +156,7 @@ func (n *Node) tryHostNames(ctx context.Context, inst *cassandra.Instance) []sel
 	var lacking []string
 	for _, h := range names {
 		for _, address := range h.Addresses {
-			if !h.Dialled || !n.isMemberOrOwn(inst, address) {
+			if !h.Dialled {
 				continue
 			}
 			if leaf := leafAt(address); leaf != nil && !cassandra.Certifies(leaf, h.Name) {
@@ -163,11 +170,6 @@ func (n *Node) tryHostNames(ctx context.Context, inst *cassandra.Instance) []sel
 		result.Failure = "Cassandra verifies host names, and " + strings.Join(lacking, ", and ")
 	}
 	return []selfcheck.Result{result}
-}
-
-// isMemberOrOwn keeps the agent from dialling a host that has taken the name of a former seed.
-func (n *Node) isMemberOrOwn(inst *cassandra.Instance, address netip.Addr) bool {
-	return address == inst.Broadcast || address == inst.Listen || slices.Contains(n.memberAddresses(), address)
 }
 
 // hostNameFindings reports the names that Cassandra verifies now, or from its next start on.

@@ -135,7 +135,7 @@ func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agen
 	c.Look, c.UsesDefaultRole = look, n.o.Instance.CQL.Username == tlschange.DefaultRole
 	c.Watches = t.Watch
 	if t.Handshake {
-		c.HandshakePeer, c.HandshakeError = n.dialPeers(ctx, inst, n.memberAddresses())
+		n.dialPeers(ctx, inst, n.peers(ctx, inst), c)
 	}
 	return c
 }

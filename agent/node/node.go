@@ -183,6 +183,7 @@ type Node struct {
 	wanted     []string // root fingerprints; from the previous run until a target arrives
 	up         bool     // all of Cassandra's ports listen
 	ring       ring
+	localPeers []*agentv1.LocalPeer
 	jvm        jvmView
 	offers     offers
 	health     health

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -75,7 +76,7 @@ func (n *Node) askOnce(ctx context.Context, claim, store string, leaf [32]byte, 
 			out = append(out, p)
 			if v := p.GetVerdict(); v == agentv1.Verdict_VERDICT_UNKNOWN || v == agentv1.Verdict_VERDICT_DOWN ||
 				v == agentv1.Verdict_VERDICT_UNSPECIFIED {
-				return nil, fault.New(fault.Unavailable, "proof-unknown", "%s could not check port %d: %s", r.Prober,
+				return nil, fault.New(fault.Unavailable, "proof-unknown", "%s could not check port %d: %s", cmp.Or(p.GetProber(), r.Prober),
 					p.GetPort().GetPort(), p.GetDetail())
 			}
 		case <-late.Chan():
@@ -109,7 +110,7 @@ func (n *Node) probeNeighbours(ctx context.Context) {
 				return err
 			})
 			n.doneTask(t.Task)
-			n.noteNeighbour(t.GetPort())
+			n.noteNeighbour(&agentv1.Port{Kind: t.GetPort().GetKind(), Address: cmp.Or(t.BroadcastAddress, t.GetPort().GetAddress())})
 			n.log.Info("neighbour probed", "node", t.TargetNode, "port", t.GetPort().GetPort(), "verdict",
 				p.Verdict.String(), "detail", p.Detail, "error", err)
 		}
@@ -134,7 +135,7 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 		return p
 	}
 	p.Authority = t.Authority
-	q := probe.Request{Kind: t.GetPort().GetKind(), Address: t.GetPort().GetAddress(), Port: uint16(t.GetPort().GetPort()),
+	q := probe.Request{Kind: t.GetPort().GetKind(), Port: uint16(t.GetPort().GetPort()),
 		Local: local(inst), Certificate: cert, Now: n.now}
 	copy(q.ExpectLeaf[:], t.LeafSha256)
 	q.Roots, _ = certificate.ParseAll(roots)
@@ -144,12 +145,7 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 	if q.Kind == agentv1.PortKind_PORT_KIND_CQL {
 		q.Roots = append(q.Roots, n.companyFile().Roots()...)
 	}
-	r := n.o.Probe(ctx, q)
-	if r.Verdict == agentv1.Verdict_VERDICT_DOWN && q.Local.IsValid() {
-		// An address of another family, or one that this host does not have: let the system choose.
-		q.Local = netip.Addr{}
-		r = n.o.Probe(ctx, q)
-	}
+	r := n.probeAt(ctx, q, addressesOf(t, inst))
 	p.Verdict, p.Detail, p.Took = r.Verdict, clip.Bytes(r.Detail, 1024), durationpb.New(r.Took)
 	if r.Served != ([32]byte{}) {
 		p.ServedSha256 = r.Served[:]
@@ -162,6 +158,54 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 		p.Verdict, p.Detail = agentv1.Verdict_VERDICT_UNKNOWN, "the port asked for no certificate, so it says nothing of whom it trusts"
 	}
 	return p
+}
+
+// addressesOf returns the addresses of a task's port. The first is the one that Cassandra or a driver dials.
+func addressesOf(t *agentv1.ProofTask, inst *cassandra.Instance) []string {
+	listen := t.GetPort().GetAddress()
+	if t.BroadcastAddress == "" || t.BroadcastAddress == listen {
+		return []string{listen}
+	}
+
+	isLocalLink := t.SameDatacenter && t.GetPort().GetKind() == agentv1.PortKind_PORT_KIND_INTERNODE
+	if isLocalLink && inst.PrefersLocal {
+		return []string{listen, t.BroadcastAddress}
+	}
+	return []string{t.BroadcastAddress, listen}
+}
+
+// probeAt returns the result of the first address that serves the expected leaf, or else that of the first address. Any other
+// result of a later one proves nothing, because a private address may belong to another host here.
+func (n *Node) probeAt(ctx context.Context, q probe.Request, addresses []string) (first probe.Result) {
+	for i, address := range addresses {
+		q.Address = address
+		r := n.probeFromAnyAddress(ctx, q)
+		if r.Served == q.ExpectLeaf {
+			return r
+		}
+		if i == 0 {
+			first = r
+		}
+	}
+
+	address, _ := netip.ParseAddr(addresses[0])        // a host name is not loopback
+	if address.IsLoopback() && !q.Local.IsLoopback() { // such as rpc_address: localhost, where this node has met itself
+		return probe.Result{Verdict: agentv1.Verdict_VERDICT_UNKNOWN, Detail: "it listens only on " + addresses[0]}
+	}
+	return first
+}
+
+func (n *Node) probeFromAnyAddress(ctx context.Context, q probe.Request) probe.Result {
+	if address, err := netip.ParseAddr(q.Address); err == nil && address.Is4() != q.Local.Is4() {
+		q.Local = netip.Addr{}
+	}
+
+	r := n.o.Probe(ctx, q)
+	if r.Verdict == agentv1.Verdict_VERDICT_DOWN && q.Local.IsValid() { // a firewall may reject only this source
+		q.Local = netip.Addr{}
+		return n.o.Probe(ctx, q)
+	}
+	return r
 }
 
 // livesByAnother reports whether ring members may serve certificates of another CA. That is so if a store of this node

@@ -109,23 +109,27 @@ func (n *Node) checkSelf(ctx context.Context) {
 	c.noteStart(n.o.Clock.Now())
 
 	var report selfcheck.Report
-	var findings []cassandra.Finding
+	var findings, closed []cassandra.Finding
 	if isCheckable {
 		report, findings = n.runSelfCheck(ctx, inst, up)
+	}
+	if isCheckable && up {
+		closed = n.tryPaths(ctx, inst)
 	}
 	if ctx.Err() != nil {
 		return
 	}
 
 	isError := func(f cassandra.Finding) bool { return f.Severity == cassandra.Error }
-	if len(report.Lost(c.history.Worked)) > 0 || slices.ContainsFunc(findings, isError) {
+	hasFailed := len(report.Lost(c.history.Worked)) > 0 || slices.ContainsFunc(findings, isError)
+	if hasFailed || len(closed) > 0 {
 		pause = max(pause/4, selfcheck.LostAfter)
 	}
 	c.ended = n.o.Clock.Now()
 	c.due = c.ended.Add(pause + time.Duration(n.o.Jitter()*float64(pause)/10))
 
 	n.mu.Lock()
-	c.report, c.findings = report, findings
+	c.report, c.findings = report, append(findings, closed...)
 	n.mu.Unlock()
 	n.poke()
 }

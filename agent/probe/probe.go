@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/internal/reach"
 	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -68,6 +69,8 @@ type Result struct {
 	Untrusted string
 	// Accepted says that the peer answered at application level, whatever leaf it served.
 	Accepted bool
+	// Unanswered is true if the port took no connection, or stayed silent.
+	Unanswered bool
 	// TLS is the negotiated version, 0 before the handshake ended.
 	TLS uint16
 	// Took is the time from dialling to the verdict.
@@ -116,7 +119,7 @@ func (q Request) run(ctx context.Context) (r Result) {
 		if isRefused(err) {
 			r.Verdict = agentv1.Verdict_VERDICT_DOWN
 		}
-		r.Detail = short(err)
+		r.Unanswered, r.Detail = true, clip.Bytes(reach.Describe(q.target(), err), 300)
 		return r
 	}
 	defer raw.Close()
@@ -143,8 +146,10 @@ func (q Request) dial(ctx context.Context) (net.Conn, error) {
 	if q.Local.IsValid() {
 		d.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(q.Local, 0))
 	}
-	return d.DialContext(ctx, "tcp", net.JoinHostPort(q.Address, strconv.Itoa(int(q.Port))))
+	return d.DialContext(ctx, "tcp", q.target())
 }
+
+func (q Request) target() string { return net.JoinHostPort(q.Address, strconv.Itoa(int(q.Port))) }
 
 // config returns a TLS configuration that saves the served chain in r before the handshake can fail on our certificate.
 // It checks trust separately, because a probe must also see what an untrusted peer serves.
@@ -232,7 +237,7 @@ func (r *Result) judge(err error) {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		r.Detail = "closed without an answer"
 	case isTimeout(err):
-		r.Detail = "silence until the time was up"
+		r.Unanswered, r.Detail = true, "silence until the time was up"
 	default:
 		r.Detail = short(err)
 	}

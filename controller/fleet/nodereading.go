@@ -151,6 +151,11 @@ func (r *nodeLoader) addDetails(ctx context.Context, n *Node) (err error) {
 			return err
 		}
 	}
+	for i := range n.Stores {
+		if err := addVerifiers(ctx, r.q, n.Name, &n.Stores[i]); err != nil {
+			return err
+		}
+	}
 	if n.Generation, err = targetGeneration(ctx, r.q, n.Name); err != nil {
 		return err
 	}

@@ -98,7 +98,7 @@ func (f *Fleet) RecordProof(ctx context.Context, uid string, incarnation uint64,
 func (f *Fleet) OpenTasks(ctx context.Context, prober string) ([]*agentv1.ProofTask, error) {
 	now := f.clock.Now().UnixMilli()
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]*agentv1.ProofTask, error) {
-		return state.Collect(ctx, q, func(r state.Scanner) (*agentv1.ProofTask, error) {
+		tasks, err := state.Collect(ctx, q, func(r state.Scanner) (*agentv1.ProofTask, error) {
 			t := &agentv1.ProofTask{Port: &agentv1.Port{}}
 			var deadline int64
 			err := r.Scan(&t.Task, &t.TargetNode, &t.Port.Kind, &t.Port.Address, &t.Port.Port, &t.LeafSha256, &deadline, &t.Authority)
@@ -106,6 +106,17 @@ func (f *Fleet) OpenTasks(ctx context.Context, prober string) ([]*agentv1.ProofT
 			return t, err
 		}, `SELECT task, node, kind, address, port, leaf_sha256, deadline_ms, authority FROM proof_tasks WHERE prober = ? AND recorded = 0 AND deadline_ms > ? ORDER BY asked, task LIMIT 64`,
 			prober, now)
+		for i := 0; i < len(tasks) && err == nil; i++ {
+			err = move.AddRoute(ctx, q, prober, tasks[i])
+		}
+		return tasks, err
+	})
+}
+
+// LocalPeers returns the other nodes in a node's data centre.
+func (f *Fleet) LocalPeers(ctx context.Context, node string) ([]*agentv1.LocalPeer, error) {
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]*agentv1.LocalPeer, error) {
+		return move.LocalPeers(ctx, q, node)
 	})
 }
 

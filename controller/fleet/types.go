@@ -155,6 +155,9 @@ type Store struct {
 	// Unproved is true while a renewal awaits its proof. Other nodes of the cluster wait for that proof.
 	Unproved bool `json:"unproved,omitempty"`
 
+	Verifiers   []PortVerifier `json:"verifiers,omitempty" doc:"which node saw the installed certificate on each port"`
+	WhyUnproved string         `json:"whyUnproved,omitempty" doc:"the failed probe that keeps the installed certificate unproved"`
+
 	foreign  bool      // the files hold no leaf that CSM issued for this store
 	rotating bool      // a rotation has named the authority of its next leaf
 	planned  bool      // a rollout requested the newest generation, and decides whether to retry a failed move

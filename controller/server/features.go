@@ -118,7 +118,7 @@ var features = []struct {
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{push.Module(), Services.push},
 	{migration.Module(), func(s Services) feature.Feature {
-		return migrationapi.Feature(s.Env, s.hostNames(), firstroles.Reader(s.Database), firstroles.Writer(s.Database))
+		return migrationapi.Feature(s.Env, s.hostNames(), firstroles.Reader(s.Database), firstroles.Writer(s.Database), s.Database.ClosedPorts)
 	}},
 	{state.Module{Name: "peers"}, func(s Services) feature.Feature { return peersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance) }},
 	{orders.Module(), func(s Services) feature.Feature {

@@ -115,6 +115,15 @@ func (s *Server) RequestProofs(ctx context.Context, r *agentv1.RequestProofsRequ
 	return &agentv1.RequestProofsResponse{Tasks: tasks, Prober: prober}, nil
 }
 
+// ListLocalPeers returns the addresses of the other nodes in the caller's data centre.
+func (s *Server) ListLocalPeers(ctx context.Context, _ *agentv1.ListLocalPeersRequest) (*agentv1.ListLocalPeersResponse, error) {
+	local, err := s.Fleet.LocalPeers(ctx, callerOf(ctx).Node)
+	if err != nil {
+		return nil, err
+	}
+	return &agentv1.ListLocalPeersResponse{Peers: local}, nil
+}
+
 // IssueProbe signs the probe certificate for one of the caller's open tasks.
 func (s *Server) IssueProbe(ctx context.Context, r *agentv1.IssueProbeRequest) (*agentv1.IssueProbeResponse, error) {
 	c := callerOf(ctx)

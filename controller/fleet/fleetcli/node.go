@@ -142,6 +142,10 @@ func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 		p.Add("cassandra", "%s  %s  %s/%s  %s:%d  cql %d  running %s", i.Version, i.ClusterName, i.Datacenter, i.Rack,
 			i.ListenAddress, i.StoragePort, i.NativePort, cli.YesNo(i.Running))
 	}
+	for _, st := range n.Stores {
+		p.Add("verified", "%s", verifiersText(n.Name, st.Verifiers))
+		p.Add("not verified", "%s", st.WhyUnproved)
+	}
 	if n.Frozen != nil {
 		p.Add("frozen", "%s", s.FreezeText(*n.Frozen))
 	}
@@ -164,6 +168,18 @@ func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 			s.Ago(st.NotAfter), s.Ago(st.RenewAt), gen, st.KeystorePath, st.TruststorePath, st.Detail)
 	}
 	return s.Print(ui.View{Table: t})
+}
+
+func verifiersText(node string, verifiers []api.PortVerifier) string {
+	var parts []string
+	for _, v := range verifiers {
+		by := resource.Last(v.Node)
+		if v.Node == node {
+			by = "the node itself (no neighbour could check it)"
+		}
+		parts = append(parts, fmt.Sprintf("%s port %d by %s", v.Port.Kind, v.Port.Port, by))
+	}
+	return strings.Join(parts, ", ")
 }
 
 func nodeSetNames(a *cli.App) *cobra.Command {

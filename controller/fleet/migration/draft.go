@@ -42,6 +42,8 @@ type draft struct {
 	// roles is nil if they cannot be read.
 	roles     *RingRoles
 	hostNames []hostnames.Missing
+	// closedCQLPorts describes those that this controller cannot reach.
+	closedCQLPorts []string
 	// skip is Spec.Skip with the optional stages. chosen are the optional stages that the run has so far.
 	skip, chosen []string
 	hasChosen    bool

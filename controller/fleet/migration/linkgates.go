@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -36,13 +37,20 @@ func (s step) failedHandshakes() (out []Reason) {
 		case c.GetHandshakeError() != "":
 			out = append(out, Reason{Code: "handshake-failed", Node: n.Node,
 				Message: fmt.Sprintf("%s failed a mutual handshake with %s: %s", name, s.describePeer(c.HandshakePeer), c.HandshakeError),
-				Remedy: "give both nodes the same cipher_suites and accepted_protocols, and compare their stores with `csm-agent doctor`; " +
-					"after an edit, `csm migration resume --restart NODE --reason ...`"})
+				Remedy:  handshakeRemedy(c)})
 		case c.GetHandshakePeer() == "" && len(s.nodes) > 1:
 			out = append(out, Reason{Code: "handshake-missing", Node: n.Node, Message: name + " has not reported its handshakes with the other nodes yet"})
 		}
 	}
 	return out
+}
+
+func handshakeRemedy(c *agentv1.LinkCheck) string {
+	if c.HandshakeUnanswered || strings.HasPrefix(c.HandshakeError, "dial tcp ") { // agents up to 1.1.0 send only the text
+		return "check that the peer runs, and that no firewall or missing route closes its internode port; the agent tries again"
+	}
+	return "give both nodes the same cipher_suites and accepted_protocols, and compare their stores with `csm-agent doctor`; " +
+		"after an edit, `csm migration resume --restart NODE --reason ...`"
 }
 
 // unknownLinks names the nodes that cannot tell whether the links that they have accepted are encrypted.

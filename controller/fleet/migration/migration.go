@@ -105,8 +105,9 @@ type Migrations struct {
 	Store *state.Store
 	Log   state.Log
 	Clock clockwork.Clock
-	// ReadRoles may be nil.
+	// ReadRoles and TryPorts may be nil.
 	ReadRoles RoleReader
+	TryPorts  PortTrier
 	HostNames hostnames.Judge
 }
 

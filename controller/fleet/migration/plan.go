@@ -24,6 +24,8 @@ type MigrationPlan struct {
 	Hash     string        `json:"planHash"`
 	Secure   *SecurePlan   `json:"secure,omitempty" doc:"only for the goal secure"`
 
+	ClosedPaths []string `json:"closedPaths,omitempty" doc:"network paths that the run needs, with the cause; secure.warnings has them too"`
+
 	Impact *rollout.PlanImpact `json:"impact,omitempty"`
 }
 
@@ -54,11 +56,14 @@ func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
 	if err != nil {
 		return MigrationPlan{}, err
 	}
+	if err := d.tryCQLPorts(ctx, m.TryPorts); err != nil {
+		return MigrationPlan{}, err
+	}
 	return d.plan(), nil
 }
 
 func (d *draft) plan() MigrationPlan {
-	p := MigrationPlan{Cluster: d.Spec.Cluster, Goal: d.Spec.Goal, Passes: d.passes()}
+	p := MigrationPlan{Cluster: d.Spec.Cluster, Goal: d.Spec.Goal, Passes: d.passes(), ClosedPaths: d.closedPaths()}
 	p.Hash, p.Outages = d.hash(p.Passes), d.outages(d.facts, p)
 
 	for i := range p.Passes {

@@ -180,8 +180,9 @@ func (r *run) describeProgress(ctx context.Context, q state.Querier, now time.Ti
 
 	newPods, podsErr := r.readNewPods(ctx, q)
 	waits = r.explainEarlyPatch(f, r.explainUndo(f, waits, newPods))
-	v.Awaits = append(v.Awaits, rollout.Worded(r.Spec.Cluster, waits)...)
-	return cmp.Or(err, podsErr, *f.clientsErr)
+	causes, proofsErr := failedProofs(ctx, q, f.nodes)
+	v.Awaits = append(v.Awaits, rollout.Worded(r.Spec.Cluster, append(causes, waits...))...)
+	return cmp.Or(err, podsErr, proofsErr, *f.clientsErr)
 }
 
 func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {

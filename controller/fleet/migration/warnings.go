@@ -31,6 +31,7 @@ func (a *advice) note(text string) {
 // advise returns the advice for a plan of the goal Secure.
 func (d *draft) advise(p MigrationPlan) advice {
 	a := advice{warnings: append([]string{}, p.Outages...)}
+	a.warnings = append(a.warnings, p.ClosedPaths...)
 	for i := range stages {
 		if x := &stages[i]; x.warn != nil && d.adds(x) {
 			x.warn(d, &a)
@@ -174,6 +175,14 @@ func (d *draft) warnOfJMX(a *advice) {
 
 // warnOfFindings adds each different message of a code once, with its nodes. It reports whether there is one.
 func (d *draft) warnOfFindings(code string, a *advice) bool {
+	lines := d.describeFindings(code)
+	for _, line := range lines {
+		a.warn("%s", line)
+	}
+	return len(lines) > 0
+}
+
+func (d *draft) describeFindings(code string) (lines []string) {
 	names := map[string][]string{}
 	for _, n := range d.reported {
 		for _, f := range n.Instance.Findings {
@@ -188,7 +197,7 @@ func (d *draft) warnOfFindings(code string, a *advice) bool {
 		if more := len(names[message]) - 1; more > 0 {
 			where += fmt.Sprintf(" and %d more", more)
 		}
-		a.warn("on %s, %s", where, message)
+		lines = append(lines, fmt.Sprintf("on %s, %s", where, message))
 	}
-	return len(names) > 0
+	return lines
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -75,20 +76,21 @@ func (g AllGates) ApplyAskProofs(a *state.Apply, c *clusterv1.AskProofs) (*clust
 	if err != nil {
 		return nil, err
 	}
-	tasks, err := createTasks(a, proofRequest{node: n, store: m.Store, claim: m.Claim, prober: prober, leaf: c.LeafSha256, ports: c.Ports,
+	tasks, err := createTasks(a, proofRequest{node: n, move: m, prober: prober, leaf: c.LeafSha256, ports: c.Ports,
 		ids: c.Tasks, authorities: authorities, ttl: c.TtlMs})
 	return &clusterv1.AskProofsReply{Prober: prober, Tasks: tasks, NeighbourExists: exists}, err
 }
 
 // proofRequest is a request to one prober.
 type proofRequest struct {
-	node                 record.Node
-	store, claim, prober string
-	leaf                 []byte
-	ports                []*agentv1.Port
-	ids                  []string // one task ID for each port
-	authorities          []string // full names of the authorities whose trust must be proved
-	ttl                  int64    // milliseconds
+	node        record.Node
+	move        record.Move
+	prober      string
+	leaf        []byte
+	ports       []*agentv1.Port
+	ids         []string // one task ID for each port
+	authorities []string // full names of the authorities whose trust must be proved
+	ttl         int64    // milliseconds
 }
 
 // maxAuthorities limits the authorities proved on a port at once, not counting the neighbour's own.
@@ -100,7 +102,7 @@ func createTasks(a *state.Apply, q proofRequest) (tasks []string, err error) {
 	if len(q.authorities) > maxAuthorities {
 		return nil, fault.New(fault.Refused, "too-many-authorities",
 			"%d authorities are to be trusted by store %s of %s, at most %d are proved at once", len(q.authorities),
-			q.store, resource.Short(q.node.Name), maxAuthorities).
+			q.move.Store, resource.Short(q.node.Name), maxAuthorities).
 			Do("finish a rotation first")
 	}
 	asks, err := clientAuthOf(a, q.node.Name)
@@ -109,6 +111,14 @@ func createTasks(a *state.Apply, q proofRequest) (tasks []string, err error) {
 	}
 	now := a.Now.UnixMilli()
 	for i, p := range q.ports {
+		prober, err := proberOf(a, q, p)
+		if err != nil {
+			return nil, err
+		}
+		if prober != q.prober {
+			record.SignalProofs(a, prober)
+		}
+
 		offered := []string{""}
 		if asks(p.GetKind()) {
 			offered = append(offered, q.authorities...)
@@ -119,7 +129,7 @@ func createTasks(a *state.Apply, q proofRequest) (tasks []string, err error) {
 				id = fmt.Sprintf("%s-%d", id, k)
 			}
 			if _, err := a.Exec(`INSERT INTO proof_tasks (task, claim, node, store, prober, kind, address, port, authority, leaf_sha256, asked, asked_ms, deadline_ms, recorded, verdict, took_ms, detail, time_ms)
-				VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,0,0,0,'',0)`, id, q.claim, q.node.Name, q.store, q.prober,
+				VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,0,0,0,'',0)`, id, q.move.Claim, q.node.Name, q.move.Store, prober,
 				int(p.GetKind()), p.GetAddress(), p.GetPort(), authority, q.leaf, a.Index, now, now+q.ttl); err != nil {
 				return nil, err
 			}
@@ -132,6 +142,16 @@ func createTasks(a *state.Apply, q proofRequest) (tasks []string, err error) {
 	}
 	record.SignalProofs(a, q.prober)
 	return tasks, nil
+}
+
+// proberOf returns the request's prober, or the node itself for a CQL port that its neighbours cannot check. chooseProber repeats a
+// neighbour only after all others.
+func proberOf(a *state.Apply, q proofRequest, p *agentv1.Port) (string, error) {
+	failed, err := failedNeighbours(a, q.move, p)
+	if len(failed) >= enoughNeighbours || slices.Contains(failed, q.prober) {
+		return q.node.Name, err
+	}
+	return q.prober, err
 }
 
 // clientAuthOf returns a function that reports whether a kind of port asks for client certificates, according to the node's
@@ -271,7 +291,7 @@ func recordOwnProof(a *state.Apply, n record.Node, m record.Move, i int, p *agen
 // checkProofs refuses the outcome "proven" if a proof is missing. Each TLS port of the store needs a neighbour's proof of
 // this leaf under this claim. A port that asks for client certificates also needs a proof for each authority that it
 // must trust by now. A node without a neighbour proves its own leaf. If it is the whole ring, it also proves its own
-// trust.
+// trust. The same holds for a CQL port that its neighbours cannot check.
 func (g AllGates) checkProofs(a *state.Apply, n record.Node, c *clusterv1.CompleteMove, m record.Move, s record.Store,
 	facts *agentv1.StoreFacts) error {
 	ports, err := portsOf(a, s.Name, facts)
@@ -301,9 +321,18 @@ func (g AllGates) checkProofs(a *state.Apply, n record.Node, c *clusterv1.Comple
 		return err
 	}
 	for _, p := range ports {
+		failed, err := failedNeighbours(a, m, p)
+		if err != nil {
+			return err
+		}
+		self := self
+		if len(failed) > 0 {
+			self = n.Name
+		}
+
 		switch {
 		case exists:
-			err = checkServedLeaf(a, n, m, p, c.AfterSha256)
+			err = checkServedLeaf(a, n, m, p, c.AfterSha256, self)
 		case !hasOwnProof(c.Proofs, p, c.AfterSha256):
 			err = errNotProved(n, p, "no accepted proof of this leaf by the node itself")
 		}
@@ -324,9 +353,10 @@ func (g AllGates) checkProofs(a *state.Apply, n record.Node, c *clusterv1.Comple
 	return nil
 }
 
-// checkServedLeaf checks that a neighbour was served the leaf, with a chain that leads to the leaf's issuer.
-func checkServedLeaf(a *state.Apply, n record.Node, m record.Move, p *agentv1.Port, leaf []byte) error {
-	if good, err := hasAcceptedProof(a, m, p, leaf, "", ""); err != nil || !good {
+// checkServedLeaf checks that a neighbour was served the leaf, with a chain that leads to the leaf's issuer. self is as
+// for hasAcceptedProof.
+func checkServedLeaf(a *state.Apply, n record.Node, m record.Move, p *agentv1.Port, leaf []byte, self string) error {
+	if good, err := hasAcceptedProof(a, m, p, leaf, "", self); err != nil || !good {
 		if err == nil {
 			err = errNotProved(n, p, "no accepted proof of this leaf by a neighbour")
 		}

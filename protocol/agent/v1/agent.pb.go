@@ -4786,9 +4786,14 @@ type ProofTask struct {
 	LeafSha256 []byte                 `protobuf:"bytes,4,opt,name=leaf_sha256,json=leafSha256,proto3" json:"leaf_sha256,omitempty"`
 	Deadline   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	// Full name of the authority whose certificate is to be offered (IssueProbe); empty: the node's own.
-	Authority     string `protobuf:"bytes,90,opt,name=authority,proto3" json:"authority,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Authority string `protobuf:"bytes,90,opt,name=authority,proto3" json:"authority,omitempty"`
+	// The target's broadcast_address, or its broadcast_rpc_address for the CQL port; port.address is where it listens. Empty from
+	// older controllers, and if the target is the prober.
+	BroadcastAddress string `protobuf:"bytes,6,opt,name=broadcast_address,json=broadcastAddress,proto3" json:"broadcast_address,omitempty"`
+	// Target and prober are in one data centre.
+	SameDatacenter bool `protobuf:"varint,7,opt,name=same_datacenter,json=sameDatacenter,proto3" json:"same_datacenter,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ProofTask) Reset() {
@@ -4863,6 +4868,163 @@ func (x *ProofTask) GetAuthority() string {
 	return ""
 }
 
+func (x *ProofTask) GetBroadcastAddress() string {
+	if x != nil {
+		return x.BroadcastAddress
+	}
+	return ""
+}
+
+func (x *ProofTask) GetSameDatacenter() bool {
+	if x != nil {
+		return x.SameDatacenter
+	}
+	return false
+}
+
+// ListLocalPeersRequest is empty, because the caller's identity names its node.
+type ListLocalPeersRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLocalPeersRequest) Reset() {
+	*x = ListLocalPeersRequest{}
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLocalPeersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLocalPeersRequest) ProtoMessage() {}
+
+func (x *ListLocalPeersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLocalPeersRequest.ProtoReflect.Descriptor instead.
+func (*ListLocalPeersRequest) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
+}
+
+// ListLocalPeersResponse has the nodes whose agents have reported their addresses.
+type ListLocalPeersResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Peers         []*LocalPeer           `protobuf:"bytes,1,rep,name=peers,proto3" json:"peers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLocalPeersResponse) Reset() {
+	*x = ListLocalPeersResponse{}
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLocalPeersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLocalPeersResponse) ProtoMessage() {}
+
+func (x *ListLocalPeersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLocalPeersResponse.ProtoReflect.Descriptor instead.
+func (*ListLocalPeersResponse) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *ListLocalPeersResponse) GetPeers() []*LocalPeer {
+	if x != nil {
+		return x.Peers
+	}
+	return nil
+}
+
+// LocalPeer is a node in the caller's data centre.
+type LocalPeer struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	BroadcastAddress string                 `protobuf:"bytes,1,opt,name=broadcast_address,json=broadcastAddress,proto3" json:"broadcast_address,omitempty"`
+	ListenAddress    string                 `protobuf:"bytes,2,opt,name=listen_address,json=listenAddress,proto3" json:"listen_address,omitempty"`
+	StoragePort      uint32                 `protobuf:"varint,3,opt,name=storage_port,json=storagePort,proto3" json:"storage_port,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *LocalPeer) Reset() {
+	*x = LocalPeer{}
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LocalPeer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LocalPeer) ProtoMessage() {}
+
+func (x *LocalPeer) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LocalPeer.ProtoReflect.Descriptor instead.
+func (*LocalPeer) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *LocalPeer) GetBroadcastAddress() string {
+	if x != nil {
+		return x.BroadcastAddress
+	}
+	return ""
+}
+
+func (x *LocalPeer) GetListenAddress() string {
+	if x != nil {
+		return x.ListenAddress
+	}
+	return ""
+}
+
+func (x *LocalPeer) GetStoragePort() uint32 {
+	if x != nil {
+		return x.StoragePort
+	}
+	return 0
+}
+
 // IssueProbeRequest asks for a certificate to answer a task with.
 type IssueProbeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4875,7 +5037,7 @@ type IssueProbeRequest struct {
 
 func (x *IssueProbeRequest) Reset() {
 	*x = IssueProbeRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4887,7 +5049,7 @@ func (x *IssueProbeRequest) String() string {
 func (*IssueProbeRequest) ProtoMessage() {}
 
 func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4900,7 +5062,7 @@ func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeRequest.ProtoReflect.Descriptor instead.
 func (*IssueProbeRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *IssueProbeRequest) GetTask() string {
@@ -4928,7 +5090,7 @@ type IssueProbeResponse struct {
 
 func (x *IssueProbeResponse) Reset() {
 	*x = IssueProbeResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4940,7 +5102,7 @@ func (x *IssueProbeResponse) String() string {
 func (*IssueProbeResponse) ProtoMessage() {}
 
 func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4953,7 +5115,7 @@ func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeResponse.ProtoReflect.Descriptor instead.
 func (*IssueProbeResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *IssueProbeResponse) GetChain() [][]byte {
@@ -4988,7 +5150,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5000,7 +5162,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5013,7 +5175,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Proof) GetPort() *Port {
@@ -5104,7 +5266,7 @@ type ReportProofRequest struct {
 
 func (x *ReportProofRequest) Reset() {
 	*x = ReportProofRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5116,7 +5278,7 @@ func (x *ReportProofRequest) String() string {
 func (*ReportProofRequest) ProtoMessage() {}
 
 func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5129,7 +5291,7 @@ func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofRequest.ProtoReflect.Descriptor instead.
 func (*ReportProofRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReportProofRequest) GetTask() string {
@@ -5155,7 +5317,7 @@ type ReportProofResponse struct {
 
 func (x *ReportProofResponse) Reset() {
 	*x = ReportProofResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5167,7 +5329,7 @@ func (x *ReportProofResponse) String() string {
 func (*ReportProofResponse) ProtoMessage() {}
 
 func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5180,7 +5342,7 @@ func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofResponse.ProtoReflect.Descriptor instead.
 func (*ReportProofResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
 }
 
 // ProofResult tells the node what a neighbour saw.
@@ -5194,7 +5356,7 @@ type ProofResult struct {
 
 func (x *ProofResult) Reset() {
 	*x = ProofResult{}
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5206,7 +5368,7 @@ func (x *ProofResult) String() string {
 func (*ProofResult) ProtoMessage() {}
 
 func (x *ProofResult) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5219,7 +5381,7 @@ func (x *ProofResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofResult.ProtoReflect.Descriptor instead.
 func (*ProofResult) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ProofResult) GetTask() string {
@@ -5256,7 +5418,7 @@ type ReportMoveRequest struct {
 
 func (x *ReportMoveRequest) Reset() {
 	*x = ReportMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5268,7 +5430,7 @@ func (x *ReportMoveRequest) String() string {
 func (*ReportMoveRequest) ProtoMessage() {}
 
 func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5281,7 +5443,7 @@ func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveRequest.ProtoReflect.Descriptor instead.
 func (*ReportMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ReportMoveRequest) GetClaim() string {
@@ -5359,7 +5521,7 @@ type MoveStep struct {
 
 func (x *MoveStep) Reset() {
 	*x = MoveStep{}
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5371,7 +5533,7 @@ func (x *MoveStep) String() string {
 func (*MoveStep) ProtoMessage() {}
 
 func (x *MoveStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5384,7 +5546,7 @@ func (x *MoveStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveStep.ProtoReflect.Descriptor instead.
 func (*MoveStep) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MoveStep) GetName() string {
@@ -5417,7 +5579,7 @@ type ReportMoveResponse struct {
 
 func (x *ReportMoveResponse) Reset() {
 	*x = ReportMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5429,7 +5591,7 @@ func (x *ReportMoveResponse) String() string {
 func (*ReportMoveResponse) ProtoMessage() {}
 
 func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5442,7 +5604,7 @@ func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveResponse.ProtoReflect.Descriptor instead.
 func (*ReportMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{55}
 }
 
 // ReportInventoryRequest is everything the node's scan sees now.
@@ -5455,7 +5617,7 @@ type ReportInventoryRequest struct {
 
 func (x *ReportInventoryRequest) Reset() {
 	*x = ReportInventoryRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5467,7 +5629,7 @@ func (x *ReportInventoryRequest) String() string {
 func (*ReportInventoryRequest) ProtoMessage() {}
 
 func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5480,7 +5642,7 @@ func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryRequest.ProtoReflect.Descriptor instead.
 func (*ReportInventoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ReportInventoryRequest) GetFound() []*FoundCertificate {
@@ -5508,7 +5670,7 @@ type FoundCertificate struct {
 
 func (x *FoundCertificate) Reset() {
 	*x = FoundCertificate{}
-	mi := &file_agent_v1_agent_proto_msgTypes[54]
+	mi := &file_agent_v1_agent_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5520,7 +5682,7 @@ func (x *FoundCertificate) String() string {
 func (*FoundCertificate) ProtoMessage() {}
 
 func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[54]
+	mi := &file_agent_v1_agent_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5533,7 +5695,7 @@ func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundCertificate.ProtoReflect.Descriptor instead.
 func (*FoundCertificate) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{54}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FoundCertificate) GetDer() []byte {
@@ -5594,7 +5756,7 @@ type ReportInventoryResponse struct {
 
 func (x *ReportInventoryResponse) Reset() {
 	*x = ReportInventoryResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[55]
+	mi := &file_agent_v1_agent_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5606,7 +5768,7 @@ func (x *ReportInventoryResponse) String() string {
 func (*ReportInventoryResponse) ProtoMessage() {}
 
 func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[55]
+	mi := &file_agent_v1_agent_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5619,7 +5781,7 @@ func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryResponse.ProtoReflect.Descriptor instead.
 func (*ReportInventoryResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{55}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{58}
 }
 
 var File_agent_v1_agent_proto protoreflect.FileDescriptor
@@ -6033,7 +6195,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"leafSha256\"X\n" +
 	"\x15RequestProofsResponse\x12\x1e\n" +
 	"\x05tasks\x18\x01 \x03(\tB\b\xea\xe0\x18\x04\b@\x10(R\x05tasks\x12\x1f\n" +
-	"\x06prober\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06prober\"\x81\x02\n" +
+	"\x06prober\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06prober\"\xe0\x02\n" +
 	"\tProofTask\x12\x1a\n" +
 	"\x04task\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x04task\x12(\n" +
 	"\vtarget_node\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\n" +
@@ -6042,7 +6204,16 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vleaf_sha256\x18\x04 \x01(\fB\x06\xea\xe0\x18\x02\b R\n" +
 	"leafSha256\x126\n" +
 	"\bdeadline\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\bdeadline\x12%\n" +
-	"\tauthority\x18Z \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tauthority\"K\n" +
+	"\tauthority\x18Z \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tauthority\x124\n" +
+	"\x11broadcast_address\x18\x06 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x10broadcastAddress\x12'\n" +
+	"\x0fsame_datacenter\x18\a \x01(\bR\x0esameDatacenter\"\x17\n" +
+	"\x15ListLocalPeersRequest\"P\n" +
+	"\x16ListLocalPeersResponse\x126\n" +
+	"\x05peers\x18\x01 \x03(\v2\x17.csm.agent.v1.LocalPeerB\a\xea\xe0\x18\x03\x10\xe8\aR\x05peers\"\x94\x01\n" +
+	"\tLocalPeer\x124\n" +
+	"\x11broadcast_address\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x10broadcastAddress\x12.\n" +
+	"\x0elisten_address\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\rlistenAddress\x12!\n" +
+	"\fstorage_port\x18\x03 \x01(\rR\vstoragePort\"K\n" +
 	"\x11IssueProbeRequest\x12\x1a\n" +
 	"\x04task\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x04task\x12\x1a\n" +
 	"\x03csr\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x01R\x03csr\"6\n" +
@@ -6151,8 +6322,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x15MOVE_OUTCOME_UNPROVEN\x10\x02\x12\x1c\n" +
 	"\x18MOVE_OUTCOME_ROLLED_BACK\x10\x03\x12\x18\n" +
 	"\x14MOVE_OUTCOME_REFUSED\x10\x04\x12\x17\n" +
-	"\x13MOVE_OUTCOME_FAILED\x10\x052\xdb\n" +
-	"\n" +
+	"\x13MOVE_OUTCOME_FAILED\x10\x052\xb8\v\n" +
 	"\fAgentService\x12=\n" +
 	"\x04Join\x12\x19.csm.agent.v1.JoinRequest\x1a\x1a.csm.agent.v1.JoinResponse\x12X\n" +
 	"\rRenewIdentity\x12\".csm.agent.v1.RenewIdentityRequest\x1a#.csm.agent.v1.RenewIdentityResponse\x12A\n" +
@@ -6164,7 +6334,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\rRequestProofs\x12\".csm.agent.v1.RequestProofsRequest\x1a#.csm.agent.v1.RequestProofsResponse\x12O\n" +
 	"\n" +
 	"IssueProbe\x12\x1f.csm.agent.v1.IssueProbeRequest\x1a .csm.agent.v1.IssueProbeResponse\x12R\n" +
-	"\vReportProof\x12 .csm.agent.v1.ReportProofRequest\x1a!.csm.agent.v1.ReportProofResponse\x12O\n" +
+	"\vReportProof\x12 .csm.agent.v1.ReportProofRequest\x1a!.csm.agent.v1.ReportProofResponse\x12[\n" +
+	"\x0eListLocalPeers\x12#.csm.agent.v1.ListLocalPeersRequest\x1a$.csm.agent.v1.ListLocalPeersResponse\x12O\n" +
 	"\n" +
 	"ReportMove\x12\x1f.csm.agent.v1.ReportMoveRequest\x1a .csm.agent.v1.ReportMoveResponse\x12m\n" +
 	"\x14ReportSecurityEvents\x12).csm.agent.v1.ReportSecurityEventsRequest\x1a*.csm.agent.v1.ReportSecurityEventsResponse\x12R\n" +
@@ -6188,7 +6359,7 @@ func file_agent_v1_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_agent_v1_agent_proto_goTypes = []any{
 	(Mode)(0),                            // 0: csm.agent.v1.Mode
 	(StoreFormat)(0),                     // 1: csm.agent.v1.StoreFormat
@@ -6243,47 +6414,50 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*RequestProofsRequest)(nil),         // 50: csm.agent.v1.RequestProofsRequest
 	(*RequestProofsResponse)(nil),        // 51: csm.agent.v1.RequestProofsResponse
 	(*ProofTask)(nil),                    // 52: csm.agent.v1.ProofTask
-	(*IssueProbeRequest)(nil),            // 53: csm.agent.v1.IssueProbeRequest
-	(*IssueProbeResponse)(nil),           // 54: csm.agent.v1.IssueProbeResponse
-	(*Proof)(nil),                        // 55: csm.agent.v1.Proof
-	(*ReportProofRequest)(nil),           // 56: csm.agent.v1.ReportProofRequest
-	(*ReportProofResponse)(nil),          // 57: csm.agent.v1.ReportProofResponse
-	(*ProofResult)(nil),                  // 58: csm.agent.v1.ProofResult
-	(*ReportMoveRequest)(nil),            // 59: csm.agent.v1.ReportMoveRequest
-	(*MoveStep)(nil),                     // 60: csm.agent.v1.MoveStep
-	(*ReportMoveResponse)(nil),           // 61: csm.agent.v1.ReportMoveResponse
-	(*ReportInventoryRequest)(nil),       // 62: csm.agent.v1.ReportInventoryRequest
-	(*FoundCertificate)(nil),             // 63: csm.agent.v1.FoundCertificate
-	(*ReportInventoryResponse)(nil),      // 64: csm.agent.v1.ReportInventoryResponse
-	(*timestamppb.Timestamp)(nil),        // 65: google.protobuf.Timestamp
-	(*ControllerChoice)(nil),             // 66: csm.agent.v1.ControllerChoice
-	(*MigrationFacts)(nil),               // 67: csm.agent.v1.MigrationFacts
-	(*Observation)(nil),                  // 68: csm.agent.v1.Observation
-	(*durationpb.Duration)(nil),          // 69: google.protobuf.Duration
-	(*Keyspaces)(nil),                    // 70: csm.agent.v1.Keyspaces
-	(*OtherCA)(nil),                      // 71: csm.agent.v1.OtherCA
-	(*Controllers)(nil),                  // 72: csm.agent.v1.Controllers
-	(*MigrationTarget)(nil),              // 73: csm.agent.v1.MigrationTarget
-	(*UsageTarget)(nil),                  // 74: csm.agent.v1.UsageTarget
-	(*ProtectionTarget)(nil),             // 75: csm.agent.v1.ProtectionTarget
-	(*Signing)(nil),                      // 76: csm.agent.v1.Signing
-	(*PlaceOrderRequest)(nil),            // 77: csm.agent.v1.PlaceOrderRequest
-	(*ReportSecurityEventsRequest)(nil),  // 78: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 79: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 80: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 81: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 82: csm.agent.v1.GetRingLoginRequest
-	(*PlaceOrderResponse)(nil),           // 83: csm.agent.v1.PlaceOrderResponse
-	(*ReportSecurityEventsResponse)(nil), // 84: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 85: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 86: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 87: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 88: csm.agent.v1.GetRingLoginResponse
+	(*ListLocalPeersRequest)(nil),        // 53: csm.agent.v1.ListLocalPeersRequest
+	(*ListLocalPeersResponse)(nil),       // 54: csm.agent.v1.ListLocalPeersResponse
+	(*LocalPeer)(nil),                    // 55: csm.agent.v1.LocalPeer
+	(*IssueProbeRequest)(nil),            // 56: csm.agent.v1.IssueProbeRequest
+	(*IssueProbeResponse)(nil),           // 57: csm.agent.v1.IssueProbeResponse
+	(*Proof)(nil),                        // 58: csm.agent.v1.Proof
+	(*ReportProofRequest)(nil),           // 59: csm.agent.v1.ReportProofRequest
+	(*ReportProofResponse)(nil),          // 60: csm.agent.v1.ReportProofResponse
+	(*ProofResult)(nil),                  // 61: csm.agent.v1.ProofResult
+	(*ReportMoveRequest)(nil),            // 62: csm.agent.v1.ReportMoveRequest
+	(*MoveStep)(nil),                     // 63: csm.agent.v1.MoveStep
+	(*ReportMoveResponse)(nil),           // 64: csm.agent.v1.ReportMoveResponse
+	(*ReportInventoryRequest)(nil),       // 65: csm.agent.v1.ReportInventoryRequest
+	(*FoundCertificate)(nil),             // 66: csm.agent.v1.FoundCertificate
+	(*ReportInventoryResponse)(nil),      // 67: csm.agent.v1.ReportInventoryResponse
+	(*timestamppb.Timestamp)(nil),        // 68: google.protobuf.Timestamp
+	(*ControllerChoice)(nil),             // 69: csm.agent.v1.ControllerChoice
+	(*MigrationFacts)(nil),               // 70: csm.agent.v1.MigrationFacts
+	(*Observation)(nil),                  // 71: csm.agent.v1.Observation
+	(*durationpb.Duration)(nil),          // 72: google.protobuf.Duration
+	(*Keyspaces)(nil),                    // 73: csm.agent.v1.Keyspaces
+	(*OtherCA)(nil),                      // 74: csm.agent.v1.OtherCA
+	(*Controllers)(nil),                  // 75: csm.agent.v1.Controllers
+	(*MigrationTarget)(nil),              // 76: csm.agent.v1.MigrationTarget
+	(*UsageTarget)(nil),                  // 77: csm.agent.v1.UsageTarget
+	(*ProtectionTarget)(nil),             // 78: csm.agent.v1.ProtectionTarget
+	(*Signing)(nil),                      // 79: csm.agent.v1.Signing
+	(*PlaceOrderRequest)(nil),            // 80: csm.agent.v1.PlaceOrderRequest
+	(*ReportSecurityEventsRequest)(nil),  // 81: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 82: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 83: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 84: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 85: csm.agent.v1.GetRingLoginRequest
+	(*PlaceOrderResponse)(nil),           // 86: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 87: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 88: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 89: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 90: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 91: csm.agent.v1.GetRingLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
-	65,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
-	66,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
+	68,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
+	69,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
 	29,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
 	18,  // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
 	18,  // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
@@ -6293,37 +6467,37 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	13,  // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
 	22,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
 	12,  // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
-	67,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
-	68,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
+	70,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
+	71,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
 	11,  // 14: csm.agent.v1.InstanceFacts.port_certificates:type_name -> csm.agent.v1.PortCertificate
-	65,  // 15: csm.agent.v1.PortCertificate.not_before:type_name -> google.protobuf.Timestamp
-	65,  // 16: csm.agent.v1.PortCertificate.not_after:type_name -> google.protobuf.Timestamp
-	69,  // 17: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
-	65,  // 18: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
-	65,  // 19: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
-	65,  // 20: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
+	68,  // 15: csm.agent.v1.PortCertificate.not_before:type_name -> google.protobuf.Timestamp
+	68,  // 16: csm.agent.v1.PortCertificate.not_after:type_name -> google.protobuf.Timestamp
+	72,  // 17: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
+	68,  // 18: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
+	68,  // 19: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
+	68,  // 20: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
 	5,   // 21: csm.agent.v1.LinkOrders.method:type_name -> csm.agent.v1.LinkMethod
 	15,  // 22: csm.agent.v1.LinkOrders.groups:type_name -> csm.agent.v1.PeerGroup
 	17,  // 23: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
 	6,   // 24: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
 	28,  // 25: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
-	65,  // 26: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
+	68,  // 26: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
 	21,  // 27: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
-	65,  // 28: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
+	68,  // 28: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
 	25,  // 29: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
 	27,  // 30: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
 	24,  // 31: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
 	23,  // 32: csm.agent.v1.HealthFacts.hints:type_name -> csm.agent.v1.Hints
-	70,  // 33: csm.agent.v1.HealthFacts.keyspaces:type_name -> csm.agent.v1.Keyspaces
+	73,  // 33: csm.agent.v1.HealthFacts.keyspaces:type_name -> csm.agent.v1.Keyspaces
 	26,  // 34: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
 	3,   // 35: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
 	1,   // 36: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	65,  // 37: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	68,  // 37: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
 	2,   // 38: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
 	30,  // 39: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
 	44,  // 40: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	65,  // 41: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	71,  // 42: csm.agent.v1.StoreFacts.other_ca:type_name -> csm.agent.v1.OtherCA
+	68,  // 41: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	74,  // 42: csm.agent.v1.StoreFacts.other_ca:type_name -> csm.agent.v1.OtherCA
 	9,   // 43: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
 	10,  // 44: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
 	33,  // 45: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
@@ -6338,80 +6512,83 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	31,  // 54: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
 	41,  // 55: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
 	52,  // 56: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	58,  // 57: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	61,  // 57: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
 	45,  // 58: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	72,  // 59: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	75,  // 59: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
 	43,  // 60: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
 	42,  // 61: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	65,  // 62: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	68,  // 62: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
 	14,  // 63: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
-	73,  // 64: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	74,  // 65: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	75,  // 66: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
-	65,  // 67: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	65,  // 68: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	76,  // 64: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	77,  // 65: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
+	78,  // 66: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	68,  // 67: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	68,  // 68: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
 	44,  // 69: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	65,  // 70: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	68,  // 70: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
 	7,   // 71: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	76,  // 72: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
-	65,  // 73: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	79,  // 72: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
+	68,  // 73: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
 	7,   // 74: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	65,  // 75: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	65,  // 76: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	68,  // 75: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	68,  // 76: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
 	30,  // 77: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
 	30,  // 78: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	65,  // 79: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	30,  // 80: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,   // 81: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	69,  // 82: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	65,  // 83: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	55,  // 84: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	55,  // 85: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	8,   // 86: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	31,  // 87: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	55,  // 88: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	69,  // 89: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	60,  // 90: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	65,  // 91: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	65,  // 92: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	63,  // 93: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	32,  // 94: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	35,  // 95: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	37,  // 96: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	46,  // 97: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	48,  // 98: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	77,  // 99: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
-	50,  // 100: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	53,  // 101: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	56,  // 102: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	59,  // 103: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	78,  // 104: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	79,  // 105: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	62,  // 106: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	80,  // 107: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	81,  // 108: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	82,  // 109: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	34,  // 110: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	36,  // 111: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	40,  // 112: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	47,  // 113: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	49,  // 114: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	83,  // 115: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
-	51,  // 116: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	54,  // 117: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	57,  // 118: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	61,  // 119: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	84,  // 120: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	85,  // 121: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	64,  // 122: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	86,  // 123: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	87,  // 124: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	88,  // 125: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	110, // [110:126] is the sub-list for method output_type
-	94,  // [94:110] is the sub-list for method input_type
-	94,  // [94:94] is the sub-list for extension type_name
-	94,  // [94:94] is the sub-list for extension extendee
-	0,   // [0:94] is the sub-list for field type_name
+	68,  // 79: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	55,  // 80: csm.agent.v1.ListLocalPeersResponse.peers:type_name -> csm.agent.v1.LocalPeer
+	30,  // 81: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 82: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	72,  // 83: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	68,  // 84: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	58,  // 85: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	58,  // 86: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 87: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	31,  // 88: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	58,  // 89: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	72,  // 90: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	63,  // 91: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	68,  // 92: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	68,  // 93: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	66,  // 94: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	32,  // 95: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	35,  // 96: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	37,  // 97: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	46,  // 98: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	48,  // 99: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	80,  // 100: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
+	50,  // 101: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	56,  // 102: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	59,  // 103: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	53,  // 104: csm.agent.v1.AgentService.ListLocalPeers:input_type -> csm.agent.v1.ListLocalPeersRequest
+	62,  // 105: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	81,  // 106: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	82,  // 107: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	65,  // 108: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	83,  // 109: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	84,  // 110: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	85,  // 111: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	34,  // 112: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	36,  // 113: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	40,  // 114: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	47,  // 115: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	49,  // 116: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	86,  // 117: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	51,  // 118: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	57,  // 119: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	60,  // 120: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	54,  // 121: csm.agent.v1.AgentService.ListLocalPeers:output_type -> csm.agent.v1.ListLocalPeersResponse
+	64,  // 122: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	87,  // 123: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	88,  // 124: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	67,  // 125: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	89,  // 126: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	90,  // 127: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	91,  // 128: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	112, // [112:129] is the sub-list for method output_type
+	95,  // [95:112] is the sub-list for method input_type
+	95,  // [95:95] is the sub-list for extension type_name
+	95,  // [95:95] is the sub-list for extension extendee
+	0,   // [0:95] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -6447,7 +6624,7 @@ func file_agent_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_agent_proto_rawDesc), len(file_agent_v1_agent_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   56,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

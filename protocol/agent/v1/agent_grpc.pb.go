@@ -30,6 +30,7 @@ const (
 	AgentService_RequestProofs_FullMethodName        = "/csm.agent.v1.AgentService/RequestProofs"
 	AgentService_IssueProbe_FullMethodName           = "/csm.agent.v1.AgentService/IssueProbe"
 	AgentService_ReportProof_FullMethodName          = "/csm.agent.v1.AgentService/ReportProof"
+	AgentService_ListLocalPeers_FullMethodName       = "/csm.agent.v1.AgentService/ListLocalPeers"
 	AgentService_ReportMove_FullMethodName           = "/csm.agent.v1.AgentService/ReportMove"
 	AgentService_ReportSecurityEvents_FullMethodName = "/csm.agent.v1.AgentService/ReportSecurityEvents"
 	AgentService_ReportUsage_FullMethodName          = "/csm.agent.v1.AgentService/ReportUsage"
@@ -64,6 +65,8 @@ type AgentServiceClient interface {
 	IssueProbe(ctx context.Context, in *IssueProbeRequest, opts ...grpc.CallOption) (*IssueProbeResponse, error)
 	// ReportProof answers a ProofTask.
 	ReportProof(ctx context.Context, in *ReportProofRequest, opts ...grpc.CallOption) (*ReportProofResponse, error)
+	// ListLocalPeers gives the addresses of the other nodes in the caller's data centre, which Cassandra dials with prefer_local.
+	ListLocalPeers(ctx context.Context, in *ListLocalPeersRequest, opts ...grpc.CallOption) (*ListLocalPeersResponse, error)
 	// ReportMove ends a claim with its outcome.
 	ReportMove(ctx context.Context, in *ReportMoveRequest, opts ...grpc.CallOption) (*ReportMoveResponse, error)
 	// ReportSecurityEvents copies failed logins, denials or role changes from Cassandra's audit log to CSM's.
@@ -181,6 +184,16 @@ func (c *agentServiceClient) ReportProof(ctx context.Context, in *ReportProofReq
 	return out, nil
 }
 
+func (c *agentServiceClient) ListLocalPeers(ctx context.Context, in *ListLocalPeersRequest, opts ...grpc.CallOption) (*ListLocalPeersResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListLocalPeersResponse)
+	err := c.cc.Invoke(ctx, AgentService_ListLocalPeers_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *agentServiceClient) ReportMove(ctx context.Context, in *ReportMoveRequest, opts ...grpc.CallOption) (*ReportMoveResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ReportMoveResponse)
@@ -276,6 +289,8 @@ type AgentServiceServer interface {
 	IssueProbe(context.Context, *IssueProbeRequest) (*IssueProbeResponse, error)
 	// ReportProof answers a ProofTask.
 	ReportProof(context.Context, *ReportProofRequest) (*ReportProofResponse, error)
+	// ListLocalPeers gives the addresses of the other nodes in the caller's data centre, which Cassandra dials with prefer_local.
+	ListLocalPeers(context.Context, *ListLocalPeersRequest) (*ListLocalPeersResponse, error)
 	// ReportMove ends a claim with its outcome.
 	ReportMove(context.Context, *ReportMoveRequest) (*ReportMoveResponse, error)
 	// ReportSecurityEvents copies failed logins, denials or role changes from Cassandra's audit log to CSM's.
@@ -326,6 +341,9 @@ func (UnimplementedAgentServiceServer) IssueProbe(context.Context, *IssueProbeRe
 }
 func (UnimplementedAgentServiceServer) ReportProof(context.Context, *ReportProofRequest) (*ReportProofResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReportProof not implemented")
+}
+func (UnimplementedAgentServiceServer) ListLocalPeers(context.Context, *ListLocalPeersRequest) (*ListLocalPeersResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListLocalPeers not implemented")
 }
 func (UnimplementedAgentServiceServer) ReportMove(context.Context, *ReportMoveRequest) (*ReportMoveResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReportMove not implemented")
@@ -520,6 +538,24 @@ func _AgentService_ReportProof_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AgentService_ListLocalPeers_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListLocalPeersRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServiceServer).ListLocalPeers(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AgentService_ListLocalPeers_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServiceServer).ListLocalPeers(ctx, req.(*ListLocalPeersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _AgentService_ReportMove_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ReportMoveRequest)
 	if err := dec(in); err != nil {
@@ -684,6 +720,10 @@ var AgentService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ReportProof",
 			Handler:    _AgentService_ReportProof_Handler,
+		},
+		{
+			MethodName: "ListLocalPeers",
+			Handler:    _AgentService_ListLocalPeers_Handler,
 		},
 		{
 			MethodName: "ReportMove",

@@ -1178,6 +1178,8 @@ type LinkCheck struct {
 	// Address of the neighbour with which this node tried a mutual handshake, and why it failed; empty if it did not.
 	HandshakePeer  string `protobuf:"bytes,8,opt,name=handshake_peer,json=handshakePeer,proto3" json:"handshake_peer,omitempty"`
 	HandshakeError string `protobuf:"bytes,9,opt,name=handshake_error,json=handshakeError,proto3" json:"handshake_error,omitempty"`
+	// That handshake got no answer, so the TLS settings are not its cause. Older agents leave it out.
+	HandshakeUnanswered bool `protobuf:"varint,11,opt,name=handshake_unanswered,json=handshakeUnanswered,proto3" json:"handshake_unanswered,omitempty"`
 	// The agent follows MigrationTarget.watch.
 	Watches bool `protobuf:"varint,10,opt,name=watches,proto3" json:"watches,omitempty"`
 	// Results of MigrationTarget.attempts.
@@ -1279,6 +1281,13 @@ func (x *LinkCheck) GetHandshakeError() string {
 		return x.HandshakeError
 	}
 	return ""
+}
+
+func (x *LinkCheck) GetHandshakeUnanswered() bool {
+	if x != nil {
+		return x.HandshakeUnanswered
+	}
+	return false
 }
 
 func (x *LinkCheck) GetWatches() bool {
@@ -1785,7 +1794,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x04Door\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\x04name\x12\x16\n" +
 	"\x06closed\x18\x02 \x01(\bR\x06closed\x12#\n" +
-	"\bobstacle\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\xac\x02R\bobstacle\"\xe2\x03\n" +
+	"\bobstacle\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\xac\x02R\bobstacle\"\x95\x04\n" +
 	"\tLinkCheck\x12\x12\n" +
 	"\x04look\x18\x01 \x01(\x04R\x04look\x12\x1f\n" +
 	"\x06unseen\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06unseen\x12\x1c\n" +
@@ -1795,7 +1804,8 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x0fplaintext_peers\x18\x06 \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\x0eplaintextPeers\x12-\n" +
 	"\runknown_peers\x18\a \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\funknownPeers\x12-\n" +
 	"\x0ehandshake_peer\x18\b \x01(\tB\x06\xea\xe0\x18\x02\b@R\rhandshakePeer\x120\n" +
-	"\x0fhandshake_error\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x0ehandshakeError\x12\x18\n" +
+	"\x0fhandshake_error\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x0ehandshakeError\x121\n" +
+	"\x14handshake_unanswered\x18\v \x01(\bR\x13handshakeUnanswered\x12\x18\n" +
 	"\awatches\x18\n" +
 	" \x01(\bR\awatches\x12@\n" +
 	"\battempts\x18\xc3\x01 \x03(\v2\x1b.csm.agent.v1.AccessAttemptB\x06\xea\xe0\x18\x02\x10\bR\battempts\x12+\n" +

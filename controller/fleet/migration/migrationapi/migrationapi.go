@@ -25,8 +25,9 @@ var permissions = rest.Permissions{
 }
 
 // Feature returns the routes, the loop, the condition and the metrics of migrations.
-func Feature(env feature.Env, hostNames hostnames.Judge, readRoles migration.RoleReader, writeRoles migration.RoleWriter) feature.Feature {
-	m := migration.Migrations{Store: env.Store, Log: env.Log, Clock: env.Clock, ReadRoles: readRoles, HostNames: hostNames}
+func Feature(env feature.Env, hostNames hostnames.Judge, readRoles migration.RoleReader, writeRoles migration.RoleWriter,
+	tryPorts migration.PortTrier) feature.Feature {
+	m := migration.Migrations{Store: env.Store, Log: env.Log, Clock: env.Clock, ReadRoles: readRoles, TryPorts: tryPorts, HostNames: hostNames}
 	return feature.Feature{Permissions: permissions, Events: migration.Events, Diagnose: m.Waits,
 		Routes:     func(a *rest.API) { api{a, m, writeRoles, env.IsTrial}.routes() },
 		Conditions: func(ctx context.Context) ([]health.Condition, error) { return conditions(ctx, m) },

@@ -129,6 +129,10 @@ func planText(p api.MigrationPlan, start string) string {
 		fmt.Fprintf(&b, "blocked: %s\n", strings.TrimSuffix(x.Message+"; "+x.Remedy, "; "))
 	}
 
+	for _, path := range p.ClosedPaths {
+		fmt.Fprintf(&b, "warning: %s\n", path)
+	}
+
 	for i, pass := range p.Passes {
 		fmt.Fprintf(&b, "pass %d: %s\n", i+1, pass.Title)
 		for _, g := range pass.Gates {

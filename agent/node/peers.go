@@ -1,0 +1,100 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/internal/reach"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+const (
+	listPeersFor = 5 * time.Second
+	// maxClosedPaths limits the findings about peers.
+	maxClosedPaths = 3
+)
+
+// peers returns the other members of the last listing, as Cassandra dials them.
+func (n *Node) peers(ctx context.Context, inst *cassandra.Instance) []cassandra.Peer {
+	if inst.PrefersLocal {
+		n.listLocalPeers(ctx)
+	}
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return inst.Peers(n.ring.view, n.localPeers)
+}
+
+// listLocalPeers asks the controllers, because Cassandra shows a peer's listen address only to a login. The last answer stays if they
+// are unreachable, or too old to know the call.
+func (n *Node) listLocalPeers(ctx context.Context) {
+	if n.client == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, listPeersFor)
+	defer cancel()
+
+	var r *agentv1.ListLocalPeersResponse
+	err := n.client.Call(ctx, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
+		r, err = c.ListLocalPeers(ctx, &agentv1.ListLocalPeersRequest{})
+		return err
+	})
+	if err != nil {
+		n.log.Debug("failed to list the peers of the data centre", "error", err)
+		return
+	}
+
+	n.mu.Lock()
+	n.localPeers = r.Peers
+	n.mu.Unlock()
+}
+
+// tryPaths connects to each peer, so that a plan can name a closed path before a run needs it. A migration stops nodes on purpose,
+// and has its own gates.
+func (n *Node) tryPaths(ctx context.Context, inst *cassandra.Instance) []cassandra.Finding {
+	n.mu.Lock()
+	view, isMigrating := n.ring.view, n.target.GetMigration() != nil
+	n.mu.Unlock()
+	if isMigrating || n.mode() != agentv1.Mode_MODE_MANAGE {
+		return nil
+	}
+
+	dialer := &net.Dialer{}
+	if source := local(inst); source.IsValid() { // as a handshake does
+		dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(source, 0))
+	}
+	return closedPaths(reach.Closed(ctx, dialer.DialContext, pathsToTry(inst, view, n.peers(ctx, inst))))
+}
+
+// pathsToTry leaves out the members that are down, because the plan names those already.
+func pathsToTry(inst *cassandra.Instance, view *agentv1.RingView, peers []cassandra.Peer) (addresses []string) {
+	isUp := map[netip.AddrPort]bool{}
+	for _, m := range view.GetMembers() {
+		isUp[inst.AddressOf(m)] = m.Up
+	}
+
+	for _, p := range peers {
+		if isUp[p.Member] && !p.IsGuess {
+			addresses = append(addresses, p.Dial.String())
+		}
+	}
+	return addresses
+}
+
+func closedPaths(closed []string) (out []cassandra.Finding) {
+	slices.Sort(closed) // so that all nodes name the same peers, and a plan can group them
+	for _, failure := range closed[:min(len(closed), maxClosedPaths)] {
+		out = append(out, cassandra.Finding{Code: "peer-unreachable", Severity: cassandra.Warning, Message: "the agent " + failure,
+			Remedy: "check that the peer runs, and open its internode port to this node; Cassandra dials the same address"})
+	}
+
+	if more := len(closed) - len(out); more > 0 {
+		out[len(out)-1].Message += fmt.Sprintf(" (and at least %d more)", more)
+	}
+	return out
+}
