@@ -9815,6 +9815,13 @@ components:
           type:
             - array
             - "null"
+        closedPaths:
+          description: network paths that the run needs, with the cause; secure.warnings has them too
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         cluster:
           type: string
         goal:
@@ -14034,6 +14041,18 @@ components:
           type: string
       required:
         - port
+      type: object
+    PortVerifier:
+      additionalProperties: false
+      properties:
+        node:
+          description: the store's own node if no neighbour could check the port
+          type: string
+        port:
+          $ref: '#/components/schemas/Port'
+      required:
+        - port
+        - node
       type: object
     PrivateKey:
       additionalProperties: false
@@ -19459,7 +19478,17 @@ components:
           type: string
         unproved:
           type: boolean
+        verifiers:
+          description: which node saw the installed certificate on each port
+          items:
+            $ref: '#/components/schemas/PortVerifier'
+          type:
+            - array
+            - "null"
         wantedSha256:
+          type: string
+        whyUnproved:
+          description: the failed probe that keeps the installed certificate unproved
           type: string
       required:
         - name

@@ -2432,14 +2432,15 @@ type MigrationPass struct {
 }
 
 type MigrationPlan struct {
-	Blockers []Reason      `json:"blockers,omitzero"` // the migration cannot start until these are corrected
-	Cluster  string        `json:"cluster"`
-	Goal     string        `json:"goal"`
-	Impact   *PlanImpact   `json:"impact,omitzero"`
-	Outages  []string      `json:"outages,omitzero"` // which clients are not served while a node restarts; secure.warnings has them too
-	Passes   []PlannedPass `json:"passes"`           // empty if the ring has reached the goal
-	PlanHash string        `json:"planHash"`
-	Secure   *SecurePlan   `json:"secure,omitzero"` // only for the goal secure
+	Blockers    []Reason      `json:"blockers,omitzero"`    // the migration cannot start until these are corrected
+	ClosedPaths []string      `json:"closedPaths,omitzero"` // network paths that the run needs, with the cause; secure.warnings has them too
+	Cluster     string        `json:"cluster"`
+	Goal        string        `json:"goal"`
+	Impact      *PlanImpact   `json:"impact,omitzero"`
+	Outages     []string      `json:"outages,omitzero"` // which clients are not served while a node restarts; secure.warnings has them too
+	Passes      []PlannedPass `json:"passes"`           // empty if the ring has reached the goal
+	PlanHash    string        `json:"planHash"`
+	Secure      *SecurePlan   `json:"secure,omitzero"` // only for the goal secure
 }
 
 type MigrationResume struct {
@@ -2944,6 +2945,11 @@ type PortToAccept struct {
 type PortToWithdraw struct {
 	Port   int64   `json:"port"`
 	Reason *string `json:"reason,omitzero"`
+}
+
+type PortVerifier struct {
+	Node string `json:"node"` // the store's own node if no neighbour could check the port
+	Port Port   `json:"port"`
 }
 
 type PrivateKey struct {
@@ -4341,25 +4347,27 @@ type Status struct {
 }
 
 type Store struct {
-	Detail           string    `json:"detail,omitzero"`
-	Format           string    `json:"format,omitzero"` // (known values: pkcs12, jks, pem)
-	Generation       int64     `json:"generation"`
-	Installed        int64     `json:"installed"`
-	KeystorePath     string    `json:"keystorePath,omitzero"`
-	KeystoreSHA256   string    `json:"keystoreSha256,omitzero"`
-	LeafSHA256       string    `json:"leafSha256,omitzero"`
-	Name             string    `json:"name"`
-	NotAfter         time.Time `json:"notAfter,omitzero"`
-	Ports            []Port    `json:"ports,omitzero"`
-	ProvenSHA256     string    `json:"provenSha256,omitzero"`
-	Reason           string    `json:"reason,omitzero"` // why the newest generation was made
-	RenewAt          time.Time `json:"renewAt,omitzero"`
-	Revoked          bool      `json:"revoked,omitzero"` // the certificate in place was revoked
-	State            string    `json:"state"`            // absent, foreign, installed-unproven, proven, rolled-back, contested, moving, failed
-	TruststorePath   string    `json:"truststorePath,omitzero"`
-	TruststoreSHA256 string    `json:"truststoreSha256,omitzero"`
-	Unproved         bool      `json:"unproved,omitzero"`
-	WantedSHA256     string    `json:"wantedSha256,omitzero"`
+	Detail           string         `json:"detail,omitzero"`
+	Format           string         `json:"format,omitzero"` // (known values: pkcs12, jks, pem)
+	Generation       int64          `json:"generation"`
+	Installed        int64          `json:"installed"`
+	KeystorePath     string         `json:"keystorePath,omitzero"`
+	KeystoreSHA256   string         `json:"keystoreSha256,omitzero"`
+	LeafSHA256       string         `json:"leafSha256,omitzero"`
+	Name             string         `json:"name"`
+	NotAfter         time.Time      `json:"notAfter,omitzero"`
+	Ports            []Port         `json:"ports,omitzero"`
+	ProvenSHA256     string         `json:"provenSha256,omitzero"`
+	Reason           string         `json:"reason,omitzero"` // why the newest generation was made
+	RenewAt          time.Time      `json:"renewAt,omitzero"`
+	Revoked          bool           `json:"revoked,omitzero"` // the certificate in place was revoked
+	State            string         `json:"state"`            // absent, foreign, installed-unproven, proven, rolled-back, contested, moving, failed
+	TruststorePath   string         `json:"truststorePath,omitzero"`
+	TruststoreSHA256 string         `json:"truststoreSha256,omitzero"`
+	Unproved         bool           `json:"unproved,omitzero"`
+	Verifiers        []PortVerifier `json:"verifiers,omitzero"` // which node saw the installed certificate on each port
+	WantedSHA256     string         `json:"wantedSha256,omitzero"`
+	WhyUnproved      string         `json:"whyUnproved,omitzero"` // the failed probe that keeps the installed certificate unproved
 }
 
 type StoreState struct {
