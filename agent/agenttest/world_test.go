@@ -27,6 +27,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
+	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
@@ -240,6 +241,8 @@ type host struct {
 	// table and cutter are Options.Links and Options.Cutter.
 	table  links.Table
 	cutter *links.Cutter
+	// probe is Options.Probe.
+	probe func(context.Context, probe.Request) probe.Result
 }
 
 func newHost(w *world, name string, f keystore.Format) *host {
@@ -295,7 +298,7 @@ func (h *host) start() {
 		Machine: func() [32]byte { return [32]byte{1, h.name[len(h.name)-1]} },
 		Install: install.Options{ProveFor: patience, ProveEvery: 20 * time.Millisecond,
 			NeighbourFor: cmp.Or(h.neighbourFor, 20*time.Second), Before: h.hook, PollEvery: 20 * time.Millisecond},
-		ClaimFor: h.claimFor, Mode: h.mode, Links: h.table, Cutter: h.cutter,
+		ClaimFor: h.claimFor, Mode: h.mode, Links: h.table, Cutter: h.cutter, Probe: h.probe,
 		Notify: func(store string, a decide.Action, err error) {
 			word := string(a.Do) + " done"
 			if err != nil {

@@ -24,6 +24,8 @@ type Port struct {
 	// PID is Cassandra's process ID, or 0 if unknown. It separates its outbound connections from those of another
 	// Cassandra that the same user runs on this host.
 	PID int
+	// IsShared is true if another member has the same address. Inbound connections from that address then count.
+	IsShared bool
 }
 
 // Link is one established TCP connection.
@@ -108,7 +110,8 @@ func pick(all []socket, p Port, owned map[uint32]int) ([]Link, error) {
 		l.Outbound = l.Remote.Port() == p.Number && !inbound
 		_, held := owned[s.inode]
 		switch {
-		case s.listening, !inbound && !l.Outbound, p.own(l.Remote.Addr()):
+		case s.listening, !inbound && !l.Outbound:
+		case p.own(l.Remote.Addr()) && (l.Outbound || !p.IsShared):
 		case l.Outbound && owned != nil && !held:
 		case l.Outbound && owned == nil && (!listens || s.uid != user):
 		default:

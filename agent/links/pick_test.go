@@ -33,6 +33,19 @@ func TestLinksToTheBroadcastAddressCountIfCassandraListensThere(t *testing.T) {
 	}
 }
 
+func TestALinkFromTheOwnAddressCountsOnlyIfAnotherMemberHasIt(t *testing.T) {
+	own := netip.MustParseAddrPort("10.0.0.1:7000")
+	from := netip.AddrPortFrom(own.Addr(), 41000)
+	all := []socket{{Link: Link{Local: own}, listening: true}, {Link: Link{Local: own, Remote: from}}, {Link: Link{Local: from, Remote: own}}}
+
+	for isShared, want := range map[bool]int{false: 0, true: 1} {
+		got, err := pick(all, Port{Address: own.Addr(), Number: own.Port(), IsShared: isShared}, nil)
+		if err != nil || len(got) != want {
+			t.Errorf("shared: %t: got %v, %v, want %d links", isShared, got, err, want)
+		}
+	}
+}
+
 // fixedTable has one link, and notes whether it was cut.
 type fixedTable struct {
 	Table

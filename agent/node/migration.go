@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/linklog"
@@ -141,7 +142,12 @@ func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agen
 }
 
 func (n *Node) judgeLinks(inst *cassandra.Instance) (*agentv1.LinkCheck, error) {
-	all, err := n.links.table.Links(links.PortOf(inst))
+	port := links.PortOf(inst)
+	n.mu.Lock()
+	port.IsShared = slices.ContainsFunc(inst.Peers(n.ring.view, nil), func(p cassandra.Peer) bool { return p.Member.Addr() == inst.Broadcast })
+	n.mu.Unlock()
+
+	all, err := n.links.table.Links(port)
 	if err != nil {
 		return nil, err
 	}

@@ -18,10 +18,10 @@ type PortTrier func(ctx context.Context, cluster string) ([]string, error)
 
 // tryCQLPorts tries the ports that the stages on roles will need.
 func (d *draft) tryCQLPorts(ctx context.Context, try PortTrier) (err error) {
-	if try == nil || d.Secure == nil || !d.hasChosen {
+	if try == nil || d.Secure == nil || d.isLive() {
 		return nil
 	}
-	if len(stageNames(func(x *stage) bool { return x.writesRoles && d.adds(x) })) == 0 {
+	if len(d.roleStages()) == 0 {
 		return nil
 	}
 
