@@ -118,7 +118,11 @@ var features = []struct {
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{push.Module(), Services.push},
 	{migration.Module(), func(s Services) feature.Feature {
-		return migrationapi.Feature(s.Env, s.hostNames(), firstroles.Reader(s.Database), firstroles.Writer(s.Database), s.Database.ClosedPorts)
+		tryPorts := s.Database.ClosedPorts
+		if s.SkipsPortTrials {
+			tryPorts = nil
+		}
+		return migrationapi.Feature(s.Env, s.hostNames(), firstroles.Reader(s.Database), firstroles.Writer(s.Database), tryPorts)
 	}},
 	{state.Module{Name: "peers"}, func(s Services) feature.Feature { return peersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance) }},
 	{orders.Module(), func(s Services) feature.Feature {

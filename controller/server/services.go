@@ -65,8 +65,10 @@ type Base struct {
 	LoginCosts login.Costs
 	// DialControl is net.Dialer.Control for logins to rings and for scans. It is nil except in tests.
 	DialControl func(network, address string, c syscall.RawConn) error
-	Clock       clockwork.Clock
-	Logger      *slog.Logger
+	// SkipsPortTrials keeps plans from dialling the nodes. It is false except in tests, whose scripted agents have made-up addresses.
+	SkipsPortTrials bool
+	Clock           clockwork.Clock
+	Logger          *slog.Logger
 }
 
 // Quorum is all that services and features need of the controllers. *consensus.Node implements it.

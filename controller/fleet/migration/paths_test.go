@@ -35,7 +35,9 @@ func TestSecureTriesTheCQLPortsOnlyIfItWritesRoles(t *testing.T) {
 	r.TryPorts = func(context.Context, string) ([]string, error) {
 		return []string{"cannot reach 10.0.1.3:9042: no route to host"}, nil
 	}
-	isNamed := func(w string) bool { return strings.HasPrefix(w, "the controller cannot reach 10.0.1.3:9042: no route to host") }
+	isNamed := func(w string) bool {
+		return strings.HasPrefix(w, "the controller cannot reach 10.0.1.3:9042: no route to host")
+	}
 
 	if got := r.plan().Secure.Warnings; !slices.ContainsFunc(got, isNamed) {
 		t.Errorf("got %q, want the closed CQL port", got)

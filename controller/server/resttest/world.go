@@ -152,7 +152,8 @@ func (w *World) newBase() server.Base {
 	w.must(err)
 	return server.Base{Config: cfg, Installation: datadir.Installation{SystemID: systemID, Name: cfg.Name},
 		Identity: &datadir.Identity{Dir: dir, Key: key}, KEK: kek, Simulator: &simulate.Simulator{},
-		LoginCosts: logintest.Cheap, DialControl: loopback.Only(w.t), Clock: w.Log.Clock, Logger: slog.New(slog.DiscardHandler)}
+		LoginCosts: logintest.Cheap, DialControl: loopback.Only(w.t), SkipsPortTrials: true,
+		Clock: w.Log.Clock, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // initialise creates what `csm-controller init` creates: the keyring, the system CA, an authority and the identities.
