@@ -43,7 +43,7 @@ func TestSecureTriesTheCQLPortsOnlyIfItWritesRoles(t *testing.T) {
 		t.Errorf("got %q, want the closed CQL port", got)
 	}
 
-	r.spec.Skip = []string{migration.StageReplication, migration.StageSuperuser, migration.StageLogins}
+	r.spec.Skip = []string{migration.StageCertificates} // each stage on roles needs it
 	if got := r.plan().ClosedPaths; len(got) > 0 {
 		t.Errorf("without roles: got %q, want none", got)
 	}
