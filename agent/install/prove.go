@@ -157,7 +157,7 @@ func unproved(err error) error {
 		return err
 	}
 	return fault.Wrap(err, fault.Unavailable, "neighbour-unknown", "no neighbour has proved this node").
-		Do("the other nodes must reach its internode port; `csm node moves` shows the verifying nodes")
+		Do("check that the other nodes reach that port; `csm node moves` shows the verifying nodes")
 }
 
 // maxDetail bounds the texts that the agent records and reports, in bytes.
