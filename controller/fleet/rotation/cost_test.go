@@ -11,7 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
@@ -42,7 +41,7 @@ func bytesPerMove(t *testing.T, size int) map[phases.Phase]uint64 {
 func TestTheWavesOfALargeRingAreWiderAfterTheUpgrade(t *testing.T) {
 	rotation.MoveOneIn(t, 1)
 	w := emptyWorld(statetest.Measured{TB: t}, statetest.Released, "", rotation.Rollouts{}, algorithm.P384)
-	w.racks, w.placement = 3, &agentv1.Placement{Replicas: 3}
+	w.racks, w.keyspaces = 3, shopWith(3)
 	w.grow(18)
 	r := w.start(young)
 	widthIn := func(phase phases.Phase) int {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // Apply reads this view for each claim, and the leader at each pass.
@@ -24,7 +23,7 @@ func BenchmarkARotation(b *testing.B) {
 	for _, size := range []int{60, 240, 1000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
 			w := newWorldWith(b, 0, "", rotation.Rollouts{})
-			w.racks, w.placement = 3, &agentv1.Placement{Replicas: 3}
+			w.racks, w.keyspaces = 3, shopWith(3)
 			w.grow(size)
 			for b.Loop() {
 				took := w.rotate(w.start(young), func(_ phases.Phase, m *member) error { return m.move() })
