@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -107,7 +108,7 @@ func (f *Fleet) OpenTasks(ctx context.Context, prober string) ([]*agentv1.ProofT
 		}, `SELECT task, node, kind, address, port, leaf_sha256, deadline_ms, authority FROM proof_tasks WHERE prober = ? AND recorded = 0 AND deadline_ms > ? ORDER BY asked, task LIMIT 64`,
 			prober, now)
 		for i := 0; i < len(tasks) && err == nil; i++ {
-			err = move.AddRoute(ctx, q, prober, tasks[i])
+			err = ring.AddRoute(ctx, q, prober, tasks[i])
 		}
 		return tasks, err
 	})
@@ -116,7 +117,7 @@ func (f *Fleet) OpenTasks(ctx context.Context, prober string) ([]*agentv1.ProofT
 // LocalPeers returns the other nodes in a node's data centre.
 func (f *Fleet) LocalPeers(ctx context.Context, node string) ([]*agentv1.LocalPeer, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]*agentv1.LocalPeer, error) {
-		return move.LocalPeers(ctx, q, node)
+		return ring.LocalPeers(ctx, q, node)
 	})
 }
 

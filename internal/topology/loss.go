@@ -50,7 +50,7 @@ func (r Ring) count(down []string) (gone census, out Outage) {
 		case !isMember:
 			out.addUnknown("a node is not matched with a member of the ring")
 		case m.State == Joining:
-			out.addUnknown(m.Address.Addr().String() + " joins the ring, so writes may need it")
+			out.addUnknown(m.Broadcast.Addr().String() + " joins the ring, so writes may need it")
 		case m.holdsReplicas() && m.IsKnown() && !isCounted[id]:
 			gone.add(m.Place)
 			isCounted[id] = true

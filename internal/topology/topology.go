@@ -36,8 +36,15 @@ type Member struct {
 	State State
 	// OwnsTokens is false for a member that only coordinates queries (join_ring: false).
 	OwnsTokens bool
-	// Address is the broadcast address with the storage port. The port is 0 if it is unknown.
-	Address netip.AddrPort
+	Addresses
+}
+
+// Addresses are where a member is dialled. One that is unknown is invalid, and an unknown port is 0.
+type Addresses struct {
+	// Broadcast is what other members dial. With prefer_local, those of its data centre dial Listen.
+	Broadcast, Listen netip.AddrPort
+	// CQL is what the ring gives to drivers.
+	CQL netip.AddrPort
 }
 
 func (m Member) holdsReplicas() bool { return m.OwnsTokens && m.State != Joining }
@@ -111,7 +118,7 @@ func New(members []Member) Ring {
 			r.owners.add(m.Place)
 			byPlace[m.String()] = append(byPlace[m.String()], m.HostID)
 		case r.Unknown == nil:
-			r.Unknown = []string{"the data centre and rack of " + m.Address.Addr().String() + " are not known"}
+			r.Unknown = []string{"the data centre and rack of " + m.Broadcast.Addr().String() + " are not known"}
 		}
 	}
 

@@ -11,7 +11,7 @@ import (
 
 func owner(hostID, rack string) topology.Member {
 	return topology.Member{HostID: hostID, Place: topology.Place{Datacenter: "dc1", Rack: rack}, State: topology.Normal, OwnsTokens: true,
-		Address: netip.MustParseAddrPort("192.0.2.1:7000")}
+		Addresses: topology.Addresses{Broadcast: netip.MustParseAddrPort("192.0.2.1:7000")}}
 }
 
 // test/model/replicas covers the rings that Cassandra's classes can judge. These are the others.

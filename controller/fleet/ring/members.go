@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -121,6 +122,7 @@ type enrolledNode struct {
 	name, hostID, version, dc, rack string
 	incarnation                     uint64
 	active                          bool
+	addresses                       topology.Addresses
 }
 
 var enrolledNodes = derived.List[enrolledNode]{Name: "enrolled", Read: readEnrolled, Child: func(e *enrolledNode) string { return e.name },
@@ -146,7 +148,7 @@ func readEnrolled(ctx context.Context, q state.Querier, first, last string) ([]e
 		if err := proto.Unmarshal(b, &i); err != nil {
 			return nil, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", e.name)
 		}
-		e.version, e.dc, e.rack = i.CassandraVersion, i.Datacenter, i.Rack
+		e.version, e.dc, e.rack, e.addresses = i.CassandraVersion, i.Datacenter, i.Rack, addressesOf(&i)
 		out = append(out, e)
 	}
 	return out, rows.Err()

@@ -91,6 +91,7 @@ func newRoster(views viewGroups, nodes []enrolledNode) roster {
 		}
 
 		m.Place = cmp.Or(m.Place, topology.Place{Datacenter: n.dc, Rack: n.rack})
+		m.Listen, m.CQL = n.addresses.Listen, n.addresses.CQL
 		members[n.hostID], r.hostIDs[n.name], isNode[n.hostID] = m, n.hostID, true
 	}
 	r.isMatched = len(members) > 0 && len(isNode) == len(members)
@@ -146,7 +147,7 @@ func mergeViews(views viewGroups) (members map[string]topology.Member, dispute s
 // member converts a line of a listing, which has only members with tokens.
 func (p Peer) member() topology.Member {
 	return topology.Member{HostID: p.HostID, Place: p.place, State: topology.State(ringStateName(p.state)), OwnsTokens: true,
-		Address: netip.AddrPortFrom(p.Address, p.port)}
+		Addresses: topology.Addresses{Broadcast: netip.AddrPortFrom(p.Address, p.port)}}
 }
 
 // addKeyspaces takes each version of a keyspace that a recent report has, because a member may have read them before a change.
