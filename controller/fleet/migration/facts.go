@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -42,7 +43,7 @@ type facts struct {
 	// clients reads them at its first call, because each node has hundreds. A decision is void if that has set clientsErr.
 	clients    func() ring.SeenClients
 	clientsErr *error
-	// names maps addresses to short node names.
+	// names maps addresses to short node names. Several instances can share an address.
 	names map[string]string
 	// width is how many nodes of a rack may restart at once. If the replica placement limits it to 1, whyNarrow says why.
 	width     int
@@ -152,8 +153,8 @@ func (f *facts) nameMembers(cluster string) {
 	})
 
 	for _, m := range f.health.Members {
-		if f.node(m.Node) != nil {
-			f.names[m.Address] = resource.Last(m.Node)
+		if f.node(m.Node) != nil && m.Address != "" {
+			f.names[m.Address] = strings.TrimPrefix(f.names[m.Address]+" or "+resource.Last(m.Node), " or ")
 		} else if m.Address != "" && unmatched >= 0 && f.keepsProtections {
 			id := resource.Last(f.health.Members[unmatched].Node)
 			f.withoutAgent = append(f.withoutAgent, Reason{Code: "no-agent",

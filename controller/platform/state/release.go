@@ -5,4 +5,4 @@ package state
 const Release12 = 10200
 
 var release12 = Alteration{Number: Release12,
-	Opens: "restarts and rotations follow the racks and keyspaces of the running ring, and writes need one round trip less"}
+	Opens: "restarts that follow the racks and keyspaces of the running ring, renewals without the CQL port between nodes, and faster writes"}

@@ -37,7 +37,7 @@ export function YamlChanges({ nodes }: { nodes: Pick<Schemas['PlannedNode'], 'no
 }
 
 export function MigrationPlan({
-  plan: { blockers, impact, outages, passes, secure },
+  plan: { blockers, closedPaths, impact, outages, passes, secure },
 }: {
   plan: Schemas['MigrationPlan']
 }) {
@@ -69,7 +69,9 @@ export function MigrationPlan({
         message: `The client ${address} ${driver} must ${needs?.join(', and ')}`,
       })),
     ...(byHand.length > 0 ? [{ message: `You edit or restart ${someOf(byHand)} yourself`, remedy: prepareNodes }] : []),
-    ...(secure?.warnings ?? []).filter((message) => !outages?.includes(message)).map((message) => ({ message })),
+    ...(secure?.warnings ?? closedPaths ?? [])
+      .filter((message) => !outages?.includes(message))
+      .map((message) => ({ message })),
   ]
   if (blockers?.length) return <Findings findings={blockers} tone="bad" />
   return (
