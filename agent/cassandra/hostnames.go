@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -62,7 +63,8 @@ func (i *Instance) addSeeds(top *snakeyaml.Mapping) {
 
 	i.Seeds = seedsOf(options)
 	for _, seed := range i.Seeds {
-		name := nameOf(seed)
+		host, _ := i.splitSeed(seed)
+		name := nameOf(host)
 		if known := i.hostName(name); known != nil {
 			known.Dialled = true
 		} else if name != "" {
@@ -109,8 +111,8 @@ func (i *Instance) hostName(name string) *HostName {
 	return &i.HostNames[at]
 }
 
-// seedsOf returns the entries of a provider's parameter seeds, without their ports.
-func seedsOf(provider *snakeyaml.Mapping) (hosts []string) {
+// seedsOf returns the entries of a provider's parameter seeds.
+func seedsOf(provider *snakeyaml.Mapping) (entries []string) {
 	parameters := provider.Get("parameters")
 	if parameters == nil {
 		return nil
@@ -120,18 +122,28 @@ func seedsOf(provider *snakeyaml.Mapping) (hosts []string) {
 	}
 
 	for entry := range strings.SplitSeq(snakeyaml.AsMapping(parameters).Text("seeds", ""), ",") {
-		entry = strings.TrimSpace(entry)
-		if host, _, err := net.SplitHostPort(entry); err == nil {
-			entry = host
-		}
-		hosts = append(hosts, entry)
+		entries = append(entries, strings.TrimSpace(entry))
 	}
-	return hosts
+	return entries
+}
+
+// splitSeed returns the host of an entry, and whether its port is this node's storage port, which is the default.
+func (i *Instance) splitSeed(entry string) (host string, hasOwnPort bool) {
+	host, port, err := net.SplitHostPort(entry)
+	if err != nil {
+		return entry, true
+	}
+	return host, port == strconv.Itoa(int(i.StoragePort))
 }
 
 // IsSeed reports whether the node is in its own list of seeds. The caller must have resolved their names.
 func (i *Instance) IsSeed() bool {
-	return i.UnknownSeedProvider == "" && slices.ContainsFunc(i.Seeds, func(seed string) bool {
+	return i.UnknownSeedProvider == "" && slices.ContainsFunc(i.Seeds, func(entry string) bool {
+		seed, hasOwnPort := i.splitSeed(entry)
+		if !hasOwnPort {
+			return false
+		}
+
 		if known := i.hostName(nameOf(seed)); known != nil {
 			return slices.Contains(known.Addresses, i.Broadcast)
 		}

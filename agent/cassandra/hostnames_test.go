@@ -3,6 +3,7 @@ package cassandra_test
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -98,14 +99,33 @@ func TestARenewalKeepsTheNamesThatCassandraVerifies(t *testing.T) {
 func TestSchemaVersionsAreReadFromDescribeCluster(t *testing.T) {
 	const version = "d03783d7-b468-3c1a-82f1-8e30b2edde8b"
 	got, err := cassandra.ParseSchemaVersions("Cluster Information:\n\tName: shop\n\tSchema versions:\n\t\t" + version +
-		": [10.0.0.1, [fd00:0:0:0:0:0:0:2]:7000]\n\n\t\tUNREACHABLE: [10.0.0.3:7000]\n\nDatabase versions:\n\t5.0.8: [10.0.0.3:7000]\n")
+		": [10.0.0.1, 10.0.0.1, 10.0.0.3:7001, [fd00:0:0:0:0:0:0:2]:7000]\n\n\t\tUNREACHABLE: [10.0.0.3:7000]\n\nDatabase versions:\n\t5.0.8: [10.0.0.3:7000]\n")
 
-	want := map[netip.Addr]string{netip.MustParseAddr("10.0.0.1"): version, netip.MustParseAddr("fd00::2"): version, netip.MustParseAddr("10.0.0.3"): ""}
+	at := netip.MustParseAddrPort
+	want := map[netip.AddrPort]string{at("10.0.0.1:0"): version, at("[fd00::2]:7000"): version, at("10.0.0.3:7000"): "", at("10.0.0.3:7001"): version}
 	if err != nil || !maps.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 	if _, err := cassandra.ParseSchemaVersions("error: no such bean\n"); err == nil {
 		t.Error("output without members: got no error, want one")
+	}
+	if _, err := cassandra.ParseSchemaVersions(version + ": [10.0.0.1]\nUNREACHABLE: [10.0.0.1]\n"); !errors.Is(err, cassandra.ErrNeedsPorts) {
+		t.Errorf("one of two members on an address is silent: got %v, want %v", err, cassandra.ErrNeedsPorts)
+	}
+}
+
+func TestAListingLacksPortsOnlyIfMembersShareAnAddress(t *testing.T) {
+	const id = " d03783d7-b468-3c1a-82f1-8e30b2edde8b r1\n"
+
+	for members, want := range map[[2]string]bool{
+		{"10.0.0.1", "10.0.0.1"}:           true,
+		{"10.0.0.1", "10.0.0.2"}:           false,
+		{"10.0.0.1:7000", "10.0.0.1:7001"}: false,
+	} {
+		view, err := cassandra.ParseRing("UN " + members[0] + id + "UN " + members[1] + id)
+		if got := cassandra.LacksPorts(view); err != nil || got != want {
+			t.Errorf("%v: got %t, %v, want %t", members, got, err, want)
+		}
 	}
 }
 
@@ -114,6 +134,8 @@ func TestANodeIsASeedIfItsOwnListNamesIt(t *testing.T) {
 
 	for yaml, want := range map[string]bool{
 		"listen_address: 10.0.0.7\n" + seeds(simple, "10.0.0.1, 10.0.0.7:7000"):               true,
+		"listen_address: 10.0.0.7\nstorage_port: 7001\n" + seeds(simple, "10.0.0.7:7000"):     false,
+		"listen_address: 10.0.0.7\nstorage_port: 7001\n" + seeds(simple, "10.0.0.7"):          true,
 		"listen_address: db7\n" + seeds(simple, "db1,DB7"):                                    true,
 		"listen_address: 10.0.0.7\n" + seeds(simple, "10.0.0.70"):                             false,
 		"listen_address: 10.0.0.7\nbroadcast_address: 10.1.0.7\n" + seeds(simple, "10.1.0.7"): true,

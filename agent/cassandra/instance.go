@@ -78,7 +78,7 @@ type Instance struct {
 	PrefersLocal bool
 	// HostNames are the names that stand for those addresses and for the seeds.
 	HostNames []HostName
-	// Seeds are the entries of seed_provider, without their ports.
+	// Seeds are the entries of seed_provider. Each may have a port.
 	Seeds []string
 	// UnknownSeedProvider is the class of seed_provider, if it may have other seeds than those.
 	UnknownSeedProvider string

@@ -127,6 +127,18 @@ func (i *Instance) Member(v *agentv1.RingView) *agentv1.RingMember {
 	return found[0]
 }
 
+// LacksPorts reports whether members of a view share an address, and the view has no ports to tell them apart.
+func LacksPorts(v *agentv1.RingView) bool {
+	seen := map[string]bool{}
+	for _, m := range v.GetMembers() {
+		if m.Port == 0 && seen[string(m.Address)] {
+			return true
+		}
+		seen[string(m.Address)] = true
+	}
+	return false
+}
+
 // HostID returns the host ID of Member, or "".
 func (i *Instance) HostID(v *agentv1.RingView) string { return FormatHostID(i.Member(v).GetHostId()) }
 

@@ -1,17 +1,21 @@
 package cassandra
 
 import (
-	"cmp"
+	"errors"
+	"fmt"
 	"net/netip"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
+// ErrNeedsPorts means that an answer is ambiguous without the ports of the members.
+var ErrNeedsPorts = errors.New("the members on this address differ, and nodetool describecluster printed no ports")
+
 // ParseSchemaVersions reads the lines `VERSION: [ADDRESS, ...]` of `nodetool describecluster`. The version of a member that did
-// not answer is empty. Of two members on one address, one that answered counts.
-func ParseSchemaVersions(out string) (map[netip.Addr]string, error) {
-	versions := map[netip.Addr]string{}
+// not answer is empty. Without -pp, nodetool prints no ports. The port is then 0, and members on one address must agree.
+func ParseSchemaVersions(out string) (map[netip.AddrPort]string, error) {
+	versions := map[netip.AddrPort]string{}
 	for line := range strings.Lines(out) {
 		version, list, _ := strings.Cut(strings.TrimSpace(line), ": [")
 		if version == "UNREACHABLE" {
@@ -21,8 +25,12 @@ func ParseSchemaVersions(out string) (map[netip.Addr]string, error) {
 		}
 
 		for member := range strings.SplitSeq(strings.TrimSuffix(list, "]"), ", ") {
-			if address := parseAddress(member).Addr(); address.IsValid() {
-				versions[address] = cmp.Or(versions[address], version)
+			address := parseAddress(member)
+			if other, isListed := versions[address]; isListed && other != version {
+				return nil, fmt.Errorf("%s: %w", member, ErrNeedsPorts)
+			}
+			if address.IsValid() {
+				versions[address] = version
 			}
 		}
 	}

@@ -183,7 +183,7 @@ func (n *Node) callPeers(ctx context.Context, open []links.Link) {
 		return
 	}
 
-	var versions map[netip.Addr]string
+	var versions map[netip.AddrPort]string
 	out, err := jvm.SchemaVersions(ctx)
 	if err == nil {
 		versions, err = cassandra.ParseSchemaVersions(out)
@@ -193,9 +193,9 @@ func (n *Node) callPeers(ctx context.Context, open []links.Link) {
 	}
 
 	n.links.called = links.RollCall{At: n.o.Clock.Now(), Failed: err != nil, Open: open}
-	for address, version := range versions {
+	for member, version := range versions {
 		if version == "" {
-			n.links.called.Silent = append(n.links.called.Silent, address)
+			n.links.called.Silent = append(n.links.called.Silent, member.Addr())
 		}
 	}
 }

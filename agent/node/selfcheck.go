@@ -39,7 +39,7 @@ type selfChecks struct {
 	due, ended time.Time
 	// inRow counts the checks that have followed each other closely.
 	inRow       int
-	datacenters map[netip.Addr]string
+	datacenters map[netip.AddrPort]string
 	asked       atomic.Bool
 
 	// Node.mu guards these.
@@ -174,23 +174,27 @@ func (n *Node) tryRing(ctx context.Context, inst *cassandra.Instance) []selfchec
 	if err != nil {
 		return selfcheck.UntriedRing(err)
 	}
-	return selfcheck.Ring{Versions: versions, Own: inst.Broadcast, Datacenters: n.peerDatacenters()}.Results()
+
+	own := netip.AddrPortFrom(inst.Broadcast, inst.StoragePort)
+	return selfcheck.Ring{Versions: versions, Own: own, Datacenters: n.peerDatacenters(inst)}.Results()
 }
 
 // peerDatacenters returns the data centre of each peer. Without a login, the listed members count as one data centre.
-func (n *Node) peerDatacenters() map[netip.Addr]string {
+func (n *Node) peerDatacenters(inst *cassandra.Instance) map[netip.AddrPort]string {
 	if n.checks.datacenters != nil {
 		return n.checks.datacenters
 	}
 
-	members := n.memberAddresses()
+	n.mu.Lock()
+	members := n.ring.view.GetMembers()
+	n.mu.Unlock()
 	if len(members) == 0 {
 		return nil
 	}
 
-	peers := map[netip.Addr]string{}
+	peers := map[netip.AddrPort]string{}
 	for _, member := range members {
-		peers[member] = ""
+		peers[inst.AddressOf(member)] = ""
 	}
 	return peers
 }

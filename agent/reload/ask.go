@@ -43,6 +43,8 @@ var questions = map[string]question{
 	"ports":    {"status -pp", inPlaceOfStatus("status", "-pp"), "ring", "no-ring-command", "ring-unknown"},
 	"netstats": {"netstats", func(c Command) []string { return c.Netstats }, "netstats", "no-netstats-command", "streams-unknown"},
 	"schema":   {"describecluster", inPlaceOfStatus("describecluster"), "ring", "no-ring-command", "ring-unknown"},
+
+	"schema-ports": {"describecluster -pp", inPlaceOfStatus("describecluster", "-pp"), "ring", "no-ring-command", "ring-unknown"},
 }
 
 // inPlaceOfStatus derives another command of nodetool from the operator's own for `nodetool status`.

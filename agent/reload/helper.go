@@ -2,8 +2,10 @@ package reload
 
 import (
 	"context"
+	"errors"
 	"io"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/helper"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -120,9 +122,20 @@ func (r instanceReloader) Netstats(ctx context.Context) (string, error) {
 	return r.ask(ctx, "netstats")
 }
 
-// SchemaVersions implements SchemaReader.
+// SchemaVersions implements SchemaReader. Like Ring, it asks for ports only where they are needed.
 func (r instanceReloader) SchemaVersions(ctx context.Context) (string, error) {
-	return r.ask(ctx, "schema")
+	versions, err := r.ask(ctx, "schema")
+	if err != nil {
+		return versions, err
+	}
+	if _, err := cassandra.ParseSchemaVersions(versions); !errors.Is(err, cassandra.ErrNeedsPorts) {
+		return versions, nil
+	}
+
+	if withPorts, err := r.ask(ctx, "schema-ports"); err == nil {
+		return withPorts, nil
+	}
+	return versions, nil
 }
 
 func (r instanceReloader) ask(ctx context.Context, what string) (string, error) {

@@ -11,17 +11,18 @@ import (
 // Ring is what Cassandra learnt by asking each member, itself included, for its schema version. Those requests use the internode
 // port, like a repair or a TRUNCATE, whereas gossip and queries never leave the process to reach the node itself.
 type Ring struct {
-	// Versions is empty for a member that did not answer.
-	Versions map[netip.Addr]string
-	// Own is the node's broadcast address.
-	Own netip.Addr
+	// Versions is empty for a member that did not answer. An entry with port 0 stands for all members on its address.
+	Versions map[netip.AddrPort]string
+	// Own is the node's broadcast address and storage port.
+	Own netip.AddrPort
 	// Datacenters has the peers that own tokens. Versions has more: gossip lists a replaced or removed node as unreachable for days.
 	// If it is nil, all count as one data centre.
-	Datacenters map[netip.Addr]string
+	Datacenters map[netip.AddrPort]string
 }
 
 // Results returns the checks of the node's own port, of each data centre that has a peer, and of the schema.
 func (r Ring) Results() []Result {
+	r.Versions = r.versionsWithPorts()
 	version, isMember := r.Versions[r.Own]
 	if !isMember {
 		return r.datacenters()
@@ -32,6 +33,18 @@ func (r Ring) Results() []Result {
 		return append([]Result{{Name: OwnPort, Failure: failure}}, r.datacenters()...)
 	}
 	return append([]Result{{Name: OwnPort}, r.schema(version)}, r.datacenters()...)
+}
+
+func (r Ring) versionsWithPorts() map[netip.AddrPort]string {
+	versions := maps.Clone(r.Versions)
+	for _, member := range append(slices.Collect(maps.Keys(r.Datacenters)), r.Own) {
+		portless := netip.AddrPortFrom(member.Addr(), 0)
+		if version, isListed := r.Versions[portless]; isListed {
+			delete(versions, portless)
+			versions[member] = version
+		}
+	}
+	return versions
 }
 
 func (r Ring) datacenters() (out []Result) {

@@ -12,9 +12,9 @@ import (
 
 // ringOf has the node itself and one peer in dc1, and two peers in dc2.
 func ringOf(versions ...string) selfcheck.Ring {
-	r := selfcheck.Ring{Own: netip.MustParseAddr("10.0.0.1"), Versions: map[netip.Addr]string{}, Datacenters: map[netip.Addr]string{}}
+	r := selfcheck.Ring{Own: netip.MustParseAddrPort("10.0.0.1:7000"), Versions: map[netip.AddrPort]string{}, Datacenters: map[netip.AddrPort]string{}}
 	for i, version := range versions {
-		member := netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})
+		member := netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}), 7000)
 		r.Versions[member], r.Datacenters[member] = version, []string{"dc1", "dc2"}[i/2]
 	}
 	return r
@@ -41,10 +41,31 @@ func TestTheAnswersOfTheMembersDecideWhichChecksPass(t *testing.T) {
 	}
 }
 
+func TestTwoMembersOnOneAddressAreJudgedSeparately(t *testing.T) {
+	type versions = map[netip.AddrPort]string
+	at := netip.MustParseAddrPort
+	own, peer := at("10.0.0.1:7000"), at("10.0.0.1:7001")
+
+	for name, c := range map[string]struct {
+		versions versions
+		want     []string
+	}{
+		"both answer":               {versions{own: "a", peer: "a"}, []string{"own-port", "schema", "datacenter dc1"}},
+		"both answer without ports": {versions{at("10.0.0.1:0"): "a"}, []string{"own-port", "schema", "datacenter dc1"}},
+		"the peer is silent":        {versions{own: "a", peer: ""}, []string{"own-port", "schema"}},
+		"it cannot reach itself":    {versions{own: "", peer: "a"}, []string{"datacenter dc1"}},
+	} {
+		r := selfcheck.Ring{Own: own, Versions: c.versions, Datacenters: map[netip.AddrPort]string{peer: "dc1"}}
+		if got := (selfcheck.Report{Results: r.Results()}).Passed(); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestANodeThatOnlyGossipKnowsIsNoDataCentre(t *testing.T) {
 	for name, version := range map[string]string{"it was replaced": "", "it is joining": "a"} {
 		r := ringOf("a", "a")
-		r.Versions[netip.MustParseAddr("10.0.0.9")] = version
+		r.Versions[netip.MustParseAddrPort("10.0.0.9:7000")] = version
 
 		want := ringOf("a", "a").Results()
 		if got := r.Results(); !slices.Equal(got, want) {

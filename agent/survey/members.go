@@ -64,15 +64,15 @@ func membersOf(ctx context.Context, r Reader) (ms members, partitioner string, e
 }
 
 // Datacenters returns the data centre of each other member, and the number of members in the node's own.
-func Datacenters(ctx context.Context, r Reader) (peers map[netip.Addr]string, here int, err error) {
+func Datacenters(ctx context.Context, r Reader) (peers map[netip.AddrPort]string, here int, err error) {
 	ms, _, err := membersOf(ctx, r)
 	if err != nil {
 		return nil, 0, err
 	}
 
-	peers, here = map[netip.Addr]string{}, 1
+	peers, here = map[netip.AddrPort]string{}, 1
 	for _, m := range ms.all[1:] {
-		peers[m.peer.Unmap()] = m.dc
+		peers[netip.AddrPortFrom(m.peer.Unmap(), uint16(m.port))] = m.dc
 		if m.dc == ms.self().dc {
 			here++
 		}
