@@ -60,6 +60,15 @@ type Memory struct {
 	// Redials counts the peers that Cassandra has dialled again for the request RedialsOf.
 	Redials   int    `json:"redials,omitempty"`
 	RedialsOf uint64 `json:"redialsOf,omitempty"`
+	// OtherPorts are all Port.OtherPorts seen so far. After a failed listing of the ring, their connections would otherwise seem closed.
+	OtherPorts []uint16 `json:"otherPorts,omitempty"`
+}
+
+// widen adds the remembered ports to p. Only members with different ports can share an address.
+func (m Memory) widen(p Port) Port {
+	p.OtherPorts = union(m.OtherPorts, p.OtherPorts...)
+	p.IsShared = len(p.OtherPorts) > 0
+	return p
 }
 
 func (m Memory) redialsOf(request uint64) int {
@@ -108,9 +117,12 @@ func (b *Book) Memory() Memory {
 // afterwards, because a connection opened during the reload may use either certificate.
 func (b *Book) Record(p Port) error {
 	now := b.clock.Now().UTC()
-	present, err := b.table.Links(p)
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
+	p = b.m.widen(p)
+	b.m.OtherPorts = p.OtherPorts
+	present, err := b.table.Links(p)
 	if err != nil {
 		b.m.Unseen = fault.From(err).Error()
 		return errors.Join(err, b.save())
@@ -138,6 +150,12 @@ func (b *Book) Record(p Port) error {
 func (b *Book) Look(p Port, always bool) ([]Link, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
+	p = b.m.widen(p)
+	if err := b.learnPorts(p); err != nil {
+		return nil, err
+	}
+
 	if len(b.m.Old) == 0 && !always {
 		return nil, nil
 	}
@@ -155,6 +173,32 @@ func (b *Book) Look(p Port, always bool) ([]Link, error) {
 		return present, nil
 	}
 	return present, b.save()
+}
+
+// learnPorts remembers new ports. The last record could not see the connections that they reveal, so those count as old.
+func (b *Book) learnPorts(p Port) error {
+	if slices.Equal(p.OtherPorts, b.m.OtherPorts) {
+		return nil
+	}
+
+	if !b.m.Recorded.IsZero() {
+		present, err := b.table.Links(p)
+		if err != nil {
+			return err
+		}
+
+		for _, l := range present {
+			port := l.Remote.Port()
+			isToNewPort := l.Outbound && port != p.Number && !slices.Contains(b.m.OtherPorts, port)
+			isFromOwnAddress := len(b.m.OtherPorts) == 0 && p.own(l.Peer())
+			if isToNewPort || isFromOwnAddress {
+				b.m.Old = append(b.m.Old, Old{l, b.m.Recorded})
+			}
+		}
+	}
+
+	b.m.OtherPorts = p.OtherPorts
+	return b.save()
 }
 
 // Begin records on disk that a peer's connections are about to be closed.

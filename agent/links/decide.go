@@ -189,6 +189,23 @@ func missingReturn(v View, c Cut) string {
 			return map[bool]string{true: "no connection to it", false: "no connection from it"}[outbound]
 		}
 	}
+	return missingInstance(v, c)
+}
+
+// missingInstance keeps one node from standing in for another at the same address. An inbound connection does not show which of
+// them opened it, so all must answer a call.
+func missingInstance(v View, c Cut) string {
+	closed, open := dialledPorts(c.Links, c.Peer), dialledPorts(v.Present, c.Peer)
+	for _, port := range closed {
+		if !slices.Contains(open, port) && !spared(v, c, true) {
+			return fmt.Sprintf("no connection to its port %d", port)
+		}
+	}
+
+	haveAnswered := !v.Called.At.Before(c.At) && !slices.Contains(v.Called.Silent, c.Peer)
+	if len(closed) > 1 && v.CanCall && !haveAnswered {
+		return "no answer from one of the nodes at that address"
+	}
 	return ""
 }
 

@@ -39,8 +39,8 @@ type Site struct {
 	Stopped func() error
 }
 
-// Serve runs the helper. It closes a requested connection only if that is currently an internode connection between the
-// named Cassandra and the named peer. sites is keyed by the path of cassandra.yaml. Serve returns nil when the agent
+// Serve runs the helper. It closes a requested connection only if the named Cassandra has opened it to the named peer,
+// or accepted it from that peer on the internode port. sites is keyed by the path of cassandra.yaml. Serve returns nil when the agent
 // disconnects.
 func Serve(rw io.ReadWriter, sites map[string]Site, table Table) error {
 	return helper.Serve(rw, func(q request) (ended, error) {
@@ -73,10 +73,18 @@ func end(q request, p Port, table Table) (ended, error) {
 		}
 		isOwnAddress := p.is(l.Local.Addr()) || l.Local.Addr() == p.Broadcast
 		isInbound := isOwnAddress && l.Local.Port() == p.Number
-		if !isInbound && l.Remote.Port() != p.Number {
+		if isInbound || l.Remote.Port() == p.Number {
+			continue
+		}
+		if !l.Outbound {
 			return ended{}, refused("%s is no connection of the internode port %s", l, p)
 		}
+
+		// No local file has the ports of the peers. So the kernel must show that Cassandra's process opened the connection.
+		p.OtherPorts, p.needsProcess = union(p.OtherPorts, l.Remote.Port()), true
 	}
+
+	p.IsShared = true // whoever dialled, the inbound end is Cassandra's
 	present, err := table.Links(p)
 	if err != nil {
 		return ended{}, err

@@ -3,7 +3,7 @@
 //
 // A reload does not affect open connections: they keep the certificates of their handshake, and no nodetool or JMX
 // operation reconnects them. Listing connections needs no privilege. Draining or resetting one does, so a helper does
-// it. The helper refuses connections that are not on Cassandra's internode port.
+// it. The helper refuses connections that Cassandra has neither accepted on its internode port nor opened.
 package links
 
 import (
@@ -19,13 +19,17 @@ type Port struct {
 	Address netip.Addr
 	// Broadcast is the address under which the node dials itself, if it is known.
 	Broadcast netip.Addr
-	// Number is the storage port, of this node and of its peers.
-	Number uint16
+	// Number is the storage port of this node. OtherPorts are those of the peers that have another.
+	Number     uint16
+	OtherPorts []uint16
 	// PID is Cassandra's process ID, or 0 if unknown. It separates its outbound connections from those of another
 	// Cassandra that the same user runs on this host.
 	PID int
 	// IsShared is true if another member has the same address. Inbound connections from that address then count.
 	IsShared bool
+
+	// needsProcess forbids taking the connections of Cassandra's user for those of its process.
+	needsProcess bool
 }
 
 // Link is one established TCP connection.
@@ -86,6 +90,12 @@ type socket struct {
 // pick selects the port's connections. owned holds the socket inodes of the Cassandra process. If it is nil, an
 // outbound connection counts if it belongs to the user that listens on the port.
 func pick(all []socket, p Port, owned map[uint32]int) ([]Link, error) {
+	if p.needsProcess && owned == nil {
+		return nil, fault.New(fault.Refused, "helper-refused",
+			"the helper cannot see Cassandra's process, so it cannot close connections to a peer with another storage port").
+			Do("restart Cassandra on one node at a time")
+	}
+
 	user, listens := uint32(0), false
 	for _, s := range all {
 		if s.listening && s.Local.Port() == p.Number && (s.Local.Addr().IsUnspecified() || p.is(s.Local.Addr())) {
@@ -102,16 +112,20 @@ func pick(all []socket, p Port, owned map[uint32]int) ([]Link, error) {
 		return s.listening && isCassandras && s.Local == netip.AddrPortFrom(p.Broadcast, p.Number)
 	})
 
+	listeners := slices.DeleteFunc(slices.Clone(all), func(s socket) bool { return !s.listening })
+
 	var out []Link
 	for _, s := range all {
 		l := s.Link
 		isToBroadcast := listensOnBroadcast && l.Local.Addr() == p.Broadcast
 		inbound := l.Local.Port() == p.Number && (p.is(l.Local.Addr()) || isToBroadcast)
-		l.Outbound = l.Remote.Port() == p.Number && !inbound
+		isToOtherPort := slices.Contains(p.OtherPorts, l.Remote.Port()) && !isAccepted(listeners, l)
+		l.Outbound = (l.Remote.Port() == p.Number || isToOtherPort) && !inbound
 		_, held := owned[s.inode]
 		switch {
 		case s.listening, !inbound && !l.Outbound:
-		case p.own(l.Remote.Addr()) && (l.Outbound || !p.IsShared):
+		case p.own(l.Remote.Addr()) && inbound && !p.IsShared:
+		case p.own(l.Remote.Addr()) && l.Remote.Port() == p.Number:
 		case l.Outbound && owned != nil && !held:
 		case l.Outbound && owned == nil && (!listens || s.uid != user):
 		default:
@@ -124,7 +138,15 @@ func pick(all []socket, p Port, owned map[uint32]int) ([]Link, error) {
 		}
 		return a.Local.Compare(b.Local)
 	})
-	return out, nil
+	return slices.Compact(out), nil
+}
+
+// isAccepted reports whether a connection came in through a listener, as that of a client does.
+func isAccepted(listeners []socket, l Link) bool {
+	return slices.ContainsFunc(listeners, func(s socket) bool {
+		isWildcard := s.Local.Addr().IsUnspecified() && s.Local.Port() == l.Local.Port()
+		return s.Local == l.Local || isWildcard
+	})
 }
 
 // is reports whether a is an address that the port listens on.

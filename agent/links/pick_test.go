@@ -69,3 +69,14 @@ func TestTheHelperEndsALinkToTheBroadcastAddress(t *testing.T) {
 		t.Errorf("got %v and cut: %t, want the link cut", err, table.isCut)
 	}
 }
+
+func TestTwoStoragePortsOnOneAddressAreSeveralNodes(t *testing.T) {
+	first := Link{Remote: netip.MustParseAddrPort("10.0.0.2:7000"), Outbound: true}
+
+	for remote, want := range map[string]bool{"10.0.0.2:7000": false, "10.0.0.2:7001": true, "10.0.0.3:7001": false} {
+		present := []Link{first, {Remote: netip.MustParseAddrPort(remote), Outbound: true}}
+		if got := mayBeSeveralNodes(Action{Peer: first.Peer()}, present); got != want {
+			t.Errorf("%s: got %t, want %t", remote, got, want)
+		}
+	}
+}

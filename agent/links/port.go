@@ -1,6 +1,11 @@
 package links
 
-import "github.com/cassandra-security-manager/csm/agent/cassandra"
+import (
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
 
 // Listener is a listening socket. The kernel shows it even if its process is in another container of the pod.
 type Listener struct {
@@ -12,4 +17,20 @@ type Listener struct {
 // PortOf is the internode port of an instance.
 func PortOf(i *cassandra.Instance) Port {
 	return Port{Address: i.Listen, Broadcast: i.Broadcast, Number: i.StoragePort, PID: i.Process.PID}
+}
+
+// InRing returns the port with the other storage ports that a listing of the ring has.
+func (p Port) InRing(view *agentv1.RingView) Port {
+	for _, m := range view.GetMembers() {
+		if number := uint16(m.Port); number != 0 && number != p.Number {
+			p.OtherPorts = union(p.OtherPorts, number)
+		}
+	}
+	return p
+}
+
+func union(ports []uint16, more ...uint16) []uint16 {
+	all := slices.Concat(ports, more)
+	slices.Sort(all)
+	return slices.Compact(all)
 }

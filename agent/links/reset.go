@@ -2,6 +2,7 @@ package links
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 )
@@ -43,7 +44,17 @@ func mayBeSeveralNodes(a Action, present []Link) bool {
 			inbound++
 		}
 	}
-	return !dialled || inbound > linksPerNode
+	return !dialled || inbound > linksPerNode || len(dialledPorts(present, a.Peer)) > 1
+}
+
+// dialledPorts returns the storage ports at an address to which links lead. Each is another node.
+func dialledPorts(all []Link, peer netip.Addr) (ports []uint16) {
+	for _, l := range all {
+		if l.Outbound && l.Peer() == peer {
+			ports = union(ports, l.Remote.Port())
+		}
+	}
+	return ports
 }
 
 // ignoredDrain reports whether drained connections are overdue. A peer could otherwise send on them for ever.

@@ -63,10 +63,28 @@ func (k kernel) Links(p Port) ([]Link, error) {
 	return pick(all, p, p.descriptors())
 }
 
-// sockets returns the sockets with the port's number at either end. A half-closed one counts while a process can read from it.
-func (k kernel) sockets(p Port) ([]socket, error) {
+// sockets returns the sockets with a storage port at either end, and with OtherPorts all listeners. It may return a socket twice.
+func (k kernel) sockets(p Port) (all []socket, err error) {
 	const states = 1<<established | 1<<synSent | 1<<synReceived | 1<<finWait1 | 1<<finWait2 | 1<<listening
 
+	if len(p.OtherPorts) > 0 {
+		if all, err = k.dump(1<<listening, nil); err != nil {
+			return nil, err
+		}
+	}
+
+	for _, number := range append([]uint16{p.Number}, p.OtherPorts...) {
+		some, err := k.dump(states, onPort(number))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, some...)
+	}
+	return all, nil
+}
+
+// dump returns the sockets that pass a filter, which may be nil. A half-closed one counts while a process can read from it.
+func (k kernel) dump(states uint32, filter []byte) ([]socket, error) {
 	c, err := k.dial()
 	if err != nil {
 		return nil, unread(err)
@@ -75,9 +93,10 @@ func (k kernel) sockets(p Port) ([]socket, error) {
 	var all []socket
 	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
 		data := question{family: family, states: states}.encode()
-		program := onPort(p.Number)
-		data = binary.NativeEndian.AppendUint16(data, uint16(4+len(program)))
-		data = append(binary.NativeEndian.AppendUint16(data, bytecode), program...)
+		if filter != nil {
+			data = binary.NativeEndian.AppendUint16(data, uint16(4+len(filter)))
+			data = append(binary.NativeEndian.AppendUint16(data, bytecode), filter...)
+		}
 		answers, err := c.Execute(netlink.Message{Header: netlink.Header{Type: sockDiagByFamily, Flags: netlink.Request | netlink.Dump},
 			Data: data})
 		if errors.Is(err, unix.ENOENT) && family == unix.AF_INET6 {

@@ -41,6 +41,8 @@ type linkWork struct {
 	clients *links.Book
 	// sources are the local addresses of outgoing links, as last seen.
 	sources []netip.Addr
+	// lacksPorts is true if the last listing does not tell the members on one address apart.
+	lacksPorts bool
 }
 
 func (n *Node) openLinks() {
@@ -82,7 +84,10 @@ func (n *Node) internode() (links.Port, bool) {
 	if n.inst == nil || !n.inst.Internode.Active() {
 		return links.Port{}, false
 	}
-	return links.PortOf(n.inst), true
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return links.PortOf(n.inst).InRing(n.ring.view), true
 }
 
 // cycle continues a request to close old connections. It returns when to call it again.
@@ -120,6 +125,9 @@ func (n *Node) cycle(ctx context.Context) time.Time {
 func (n *Node) linkView(ctx context.Context) links.View {
 	v := links.View{Now: n.o.Clock.Now(), Busy: n.links.busy, Asked: n.links.asked}
 	n.mu.Lock()
+	if len(n.ring.view.GetMembers()) > 0 {
+		n.links.lacksPorts = cassandra.LacksPorts(n.ring.view)
+	}
 	if n.target != nil {
 		v.Request, v.Orders = n.target.Cycle, links.OrdersFrom(n.target.CycleOrders)
 		if n.target.CycleUntil != nil {
@@ -258,6 +266,9 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 	m := n.links.book.Memory()
 	f := &agentv1.LinkFacts{Unseen: clip.Bytes(m.Unseen, 500), Old: uint32(len(m.Old)), Cycled: m.Done, Result: m.Result,
 		Detail: clip.Bytes(m.Detail, 500)}
+	if n.links.lacksPorts {
+		f.Unseen = "members of the ring share an address, and its listing has no ports; check that the agent can run `nodetool status -pp`"
+	}
 	peers := links.Peers(m.Old)
 	f.FollowsOrders, f.PeerCount = true, uint32(len(peers))
 	for _, p := range peers[:min(len(peers), maxReportedPeers)] {

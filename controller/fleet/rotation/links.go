@@ -77,7 +77,7 @@ func (s *viewLoader) addStages(v *View) error {
 			m.closing.encryption = n.Internode.GetMode()
 		}
 
-		// An agent finds only the connections to its own port number.
+		// Orders name a peer by its address alone, and earlier agents find only the connections to their own port number.
 		knowsEncryptedPeers := m.closing.encryption == "all" || m.Datacenter != "" && m.Rack != ""
 		m.closing.followsOrders = l.FollowsOrders && len(ports) == 1 && knowsEncryptedPeers
 
