@@ -166,8 +166,13 @@ func (r *busyRing) beginWithANodeDown() {
 	r.Say("the other racks wait: " + m.Waiting("member-down"))
 
 	r.must(down.Start())
-	m = r.until(func(m plainring.Status) bool { return m.Waiting("hints") != "" || len(r.Restarts()) > 1 })
-	if got, want := m.Waiting("hints"), "n2 has yet to deliver its hints"; !strings.HasPrefix(got, want) {
+
+	// The other nodes have hints too, until they have seen n4 return.
+	const want = "n2 has yet to deliver its hints"
+	m = r.until(func(m plainring.Status) bool {
+		return strings.HasPrefix(m.Waiting("hints"), want) || len(r.Restarts()) > 1
+	})
+	if got := m.Waiting("hints"); !strings.HasPrefix(got, want) {
 		r.t.Fatalf("before the second rack: got the wait %q, want %q", got, want)
 	}
 	r.Say("the next rack waits: " + m.Waiting("hints"))
