@@ -41,6 +41,8 @@ type selfChecks struct {
 	inRow       int
 	datacenters map[netip.AddrPort]string
 	asked       atomic.Bool
+	// schema is the version that the node had at the last check.
+	schema string
 
 	// Node.mu guards these.
 	report   selfcheck.Report
@@ -176,7 +178,20 @@ func (n *Node) tryRing(ctx context.Context, inst *cassandra.Instance) []selfchec
 	}
 
 	own := netip.AddrPortFrom(inst.Broadcast, inst.StoragePort)
+	n.noteSchema(cmp.Or(versions[own], versions[netip.AddrPortFrom(own.Addr(), 0)]))
 	return selfcheck.Ring{Versions: versions, Own: own, Datacenters: n.peerDatacenters(inst)}.Results()
+}
+
+// noteSchema has the keyspaces read again once the node's schema has changed, because plans compute their outage from them.
+func (n *Node) noteSchema(version string) {
+	if version == "" || version == n.checks.schema {
+		return
+	}
+
+	if n.checks.schema != "" {
+		n.healthSoon()
+	}
+	n.checks.schema = version
 }
 
 // peerDatacenters returns the data centre of each peer. Without a login, the listed members count as one data centre.

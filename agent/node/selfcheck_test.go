@@ -43,3 +43,17 @@ func TestOnlyTheFirstSelfChecksOfARestartComeAtOnce(t *testing.T) {
 		now = now.Add(time.Minute)
 	}
 }
+
+func TestAChangedSchemaHasTheKeyspacesReadAgain(t *testing.T) {
+	n := &Node{}
+	n.health.soon = make(chan struct{}, 1)
+
+	for _, step := range []struct {
+		version string
+		want    int
+	}{{"first", 0}, {"first", 0}, {"", 0}, {"second", 1}} {
+		if n.noteSchema(step.version); len(n.health.soon) != step.want {
+			t.Errorf("at the version %q: got %d health checks, want %d", step.version, len(n.health.soon), step.want)
+		}
+	}
+}
