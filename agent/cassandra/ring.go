@@ -56,7 +56,8 @@ const maxPlaceName = 128
 // setPlace leaves the place unknown unless both names are whole.
 func setPlace(m *agentv1.RingMember, datacenter, rack string) {
 	isWhole := func(name string) bool {
-		return name != "" && len(name) <= maxPlaceName && utf8.ValidString(name) && !slices.Contains(unplaced, name)
+		fitsProtocol := len(name) <= maxPlaceName && utf8.ValidString(name)
+		return fitsProtocol && !slices.Contains(unplaced, name)
 	}
 	if isWhole(datacenter) && isWhole(rack) {
 		m.Datacenter, m.Rack = datacenter, rack
@@ -64,7 +65,7 @@ func setPlace(m *agentv1.RingMember, datacenter, rack string) {
 }
 
 // unplaced holds the names that the snitches give to a member that gossip has not placed yet.
-var unplaced = []string{"UNKNOWN_DC", "UNKNOWN_RACK", "UNKNOWN-DC", "UNKNOWN-RACK"}
+var unplaced = []string{"", "UNKNOWN_DC", "UNKNOWN_RACK", "UNKNOWN-DC", "UNKNOWN-RACK"}
 
 // parseMember also returns the fields after the host ID.
 func parseMember(f []string) (m *agentv1.RingMember, rest []string) {
@@ -111,12 +112,11 @@ func ParseHostID(s string) []byte {
 // Member finds this instance in a view by its broadcast address. Among several members with that address, the storage port
 // decides. It returns nil if the instance is not a member, or if the view lacks the ports to tell.
 func (i *Instance) Member(v *agentv1.RingView) *agentv1.RingMember {
-	own := cmp.Or(i.Broadcast, i.Listen).Unmap()
+	own := netip.AddrPortFrom(cmp.Or(i.Broadcast, i.Listen).Unmap(), i.StoragePort)
 
 	var found []*agentv1.RingMember
 	for _, m := range v.GetMembers() {
-		address, ok := netip.AddrFromSlice(m.Address)
-		if ok && address == own && (m.Port == 0 || m.Port == uint32(i.StoragePort)) {
+		if at := i.AddressOf(m); at.IsValid() && at == own {
 			found = append(found, m)
 		}
 	}

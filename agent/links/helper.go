@@ -84,7 +84,7 @@ func end(q request, p Port, table Table) (ended, error) {
 		p.OtherPorts, p.needsProcess = union(p.OtherPorts, l.Remote.Port()), true
 	}
 
-	p.IsShared = true // whoever dialled, the inbound end is Cassandra's
+	p.IsShared = true // the inbound end is Cassandra's, also if this host has dialled
 	present, err := table.Links(p)
 	if err != nil {
 		return ended{}, err

@@ -63,7 +63,11 @@ func groupOf(options map[string]string) (group *agentv1.KeyspaceGroup, isWhole b
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(options)) {
-		if key == "class" || group.Strategy == topology.Simple && key != "replication_factor" {
+		isFactor := key == "replication_factor"
+		if group.Strategy == topology.NetworkTopology {
+			isFactor = key != "class"
+		}
+		if !isFactor {
 			continue
 		}
 

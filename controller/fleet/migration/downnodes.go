@@ -66,7 +66,9 @@ func (r *run) blockersOf(f facts, node string) map[string]bool {
 		if f.isMissing(n.Node) {
 			missing = append(missing, n.Placed())
 		}
-		if r.goesByRack(f) && n.Node != node && f.shareRack(n.Node, node) {
+
+		isRackmate := n.Node != node && f.shareRack(n.Node, node)
+		if isRackmate && r.goesByRack(f) {
 			restart.Nodes = append(restart.Nodes, n.Placed())
 		}
 	}

@@ -77,7 +77,7 @@ type sharedView struct {
 	layout layout
 }
 
-// layout is the hash of all in a view that decides where replicas lie. Views that differ only in who is up share it.
+// layout is the hash of a view's members and their places. It ignores which members are up.
 type layout [sha256.Size]byte
 
 func newSharedView(members []Peer) *sharedView {
