@@ -106,7 +106,11 @@ const maxSources = 16
 
 // linkSources returns the local addresses of the links that Cassandra has opened. While it has none, the last result holds.
 func (n *Node) linkSources(inst *cassandra.Instance) []netip.Addr {
-	all, _ := n.links.table.Links(links.PortOf(inst)) // LinkFacts.unseen reports a table that cannot be read
+	n.mu.Lock()
+	port := links.PortOf(inst).InRing(n.ring.view)
+	n.mu.Unlock()
+
+	all, _ := n.links.table.Links(port) // LinkFacts.unseen reports a table that cannot be read
 	var sources []netip.Addr
 	for _, l := range all {
 		if l.Outbound {

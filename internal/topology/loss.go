@@ -41,6 +41,11 @@ func (r Ring) Lost(down ...string) Outage {
 	return out
 }
 
+// ReachesQuorum reports whether the whole ring has enough members for a QUORUM of a keyspace.
+func (r Ring) ReachesQuorum(k Keyspace) bool {
+	return slices.ContainsFunc(r.lostOf(k, r.owners), func(l Loss) bool { return l.Level == Quorum })
+}
+
 // count returns where the members that are down hold replicas, and all that is unknown about their loss.
 func (r Ring) count(down []string) (gone census, out Outage) {
 	gone, out.Unknown = census{}, slices.Clone(r.Unknown)

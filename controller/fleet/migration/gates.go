@@ -70,6 +70,7 @@ var gates = []gate{
 	{at: beforePass | beforeRestart | beforePatch, judge: step.membersWithoutAgent, ofRing: true},
 	{at: beforeRestart | beforePatch, judge: step.unsettledRing, ofRing: true},
 	{at: beforeRestart | beforePatch, judge: step.unplannedOutages, added: beforeRestart | beforePatch, ofRing: true},
+	{at: beforeRestart | beforePatch, judge: step.unnamedOutages, ofRing: true},
 	{at: beforeRestart, judge: step.unpreparedNodes}, // after the ring, because a condition names the first reason
 	{at: beforeRestart | beforePatch, judge: step.closedWindow},
 	{at: beforePass | beforeEdit | beforeRetire, judge: step.oldAnswers, isLast: true},

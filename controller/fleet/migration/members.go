@@ -81,8 +81,9 @@ func (f facts) hasLostQuorum(m *member) bool {
 	return len(f.withoutAgent) == 0 && !slices.ContainsFunc(f.rolloutGates, unsettles)
 }
 
-// acceptOutages reports whether a member had to give up its promise of a quorum.
+// acceptOutages reports whether the run or a member had to give up its promise of a quorum.
 func (r *run) acceptOutages(f facts) (accepted bool) {
+	accepted = r.giveUpPromise(f)
 	for _, m := range r.members {
 		if f.hasLostQuorum(m) {
 			m.KeepsQuorum, accepted = false, true

@@ -38,11 +38,13 @@ func (r *run) outages(f facts, p MigrationPlan) (out []string) {
 		}
 
 		text := r.pairOutage(f, m, restarts)
-		if restarts {
-			text = cmp.Or(text, f.soleNodeOutage(m))
-		}
 		for _, pass := range passes[m.node] {
-			text = cmp.Or(text, loginOutage(m, pass))
+			if f.datacenterSizes[m.node] > 1 {
+				text = cmp.Or(text, loginOutage(m, pass))
+			}
+		}
+		if restarts {
+			text = cmp.Or(text, f.smallDatacenterOutage(m))
 		}
 		add(text)
 	}
@@ -89,12 +91,15 @@ func (f facts) datacenterName(m *member) string {
 	return cmp.Or(f.node(m.node).Datacenter, "a data centre")
 }
 
-// soleNodeOutage describes a restart that leaves no coordinator, whatever the keyspaces are.
-func (f facts) soleNodeOutage(m *member) string {
+// smallDatacenterOutage describes a restart that no replication can make harmless.
+func (f facts) smallDatacenterOutage(m *member) string {
 	switch {
 	case len(f.nodes) == 1:
 		return "the ring has one node, so each restart is an outage"
-	case f.datacenterSizes[m.node] == 1 && !f.ownsNoToken(m.node):
+	case f.ownsNoToken(m.node):
+	case f.datacenterSizes[m.node] == 2:
+		return f.datacenterName(m) + " has two nodes, so each restart is an outage for queries that need both, as a quorum does"
+	case f.datacenterSizes[m.node] == 1:
 		return f.datacenterName(m) + " has one node, so its restart is an outage for clients that use no other data centre"
 	}
 	return ""

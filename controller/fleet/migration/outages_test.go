@@ -54,13 +54,15 @@ func TestThePlanNamesTheKeyspacesAndTheConsistencyOfAnOutage(t *testing.T) {
 	}{
 		"three replicas": {stock, "a1 a2 a3", map[string]string{"orders": "3", "shop": "a:3", "system_auth": "1"},
 			"none at ONE, LOCAL_QUORUM or QUORUM on orders, shop"},
-		"no data": {stock, "a1 a2 a3", map[string]string{"system_auth": "1"}, "none: the ring has no keyspace of an application"},
+		"more replicas than any quorum finds": {stock, "a1 a2 a3", map[string]string{"seven": "7", "shop": "a:3"},
+			"none at ONE, LOCAL_QUORUM or QUORUM on shop; the ring has too few nodes for a quorum of seven"},
+		"no data": {stock, "a1 a2 a3", map[string]string{"system_auth": "1"}, "none: the agents have seen no keyspace of an application"},
 		"one replica": {stock, "a1 a2 a3", map[string]string{"cache": "a:1", "shop": "a:3"},
 			"queries on cache can fail at any consistency while a node restarts"},
 		"two replicas": {stock, "a1 a2 a3", map[string]string{"shop": "a:2"},
 			"queries on shop can fail at LOCAL_QUORUM in a and at QUORUM while a node restarts"},
 		"fewer nodes than replicas": {stock, "a1 a2 a3 b1 b2", map[string]string{"shop": "a:3 b:3"},
-			"queries on shop can fail at LOCAL_QUORUM in b while a node restarts"},
+			"b has two nodes, so each restart is an outage for queries that need both, as a quorum does; queries on shop can fail at LOCAL_QUORUM in b"},
 		"roles with one replica": {withLogins, "a1 a2 a3", map[string]string{"shop": "a:3", "system_auth": "1"},
 			"logins and permission checks can fail while a node restarts"},
 		"roles with three replicas": {withLogins, "a1 a2 a3", map[string]string{"shop": "a:3", "system_auth": "a:3"}, "none at ONE"},
@@ -156,4 +158,23 @@ func TestEachDatacenterGetsACanaryWhateverTheSnitch(t *testing.T) {
 	if got, want := r.course(), "n1 n4 ~ n2 n3 n5 n6"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestARunHoldsBeforeAnOutageThatItsPlanHasNotNamed(t *testing.T) {
+	r := inRacks(t, stock, "a1 a2 a3")
+	r.keyspaces["cache"] = "a:1"
+	r.stop()
+
+	r.keyspaces["shop"] = "a:2" // no agent has read that yet
+	if got := r.plan().Impact.Outage; strings.Contains(got, "shop") {
+		t.Fatalf("got the outage %q, want one that names only cache", got)
+	}
+	r.start()
+	r.stuckAt("queries on shop at QUORUM can fail while n1 restarts", "")
+
+	if err := r.set(migration.Resume, nil, nil); err != nil {
+		t.Fatal(err)
+	}
+	r.until(migration.Done)
+	r.restarted("n1 n2 n3")
 }

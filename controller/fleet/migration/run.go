@@ -63,6 +63,8 @@ type run struct {
 	Allowed []string
 	// Excused are those that were allowed when the current pass began.
 	Excused []string `json:",omitempty"`
+	// Promise is nil if the plan has made none, or the operator has accepted any outage of data.
+	Promise *promise `json:",omitempty"`
 	// Secure is nil unless the goal is Secure.
 	Secure *securing `json:",omitempty"`
 }

@@ -103,13 +103,24 @@ func (p Picture) LoginOutage(node, level string) string {
 
 // NoOutage words a rolling restart that loses nothing.
 func (p Picture) NoOutage() string {
-	var names []string
+	var names, short []string
 	for _, k := range p.WithoutLogins().Keyspaces {
-		names = append(names, k.Name)
+		if p.ReachesQuorum(k) {
+			names = append(names, k.Name)
+		} else {
+			short = append(short, k.Name)
+		}
 	}
 
-	if len(names) == 0 {
-		return "none: the ring has no keyspace of an application"
+	text := "none"
+	if len(names) > 0 {
+		text += " at ONE, LOCAL_QUORUM or QUORUM on " + strings.Join(firstOf(names, maxNamed), ", ")
 	}
-	return "none at ONE, LOCAL_QUORUM or QUORUM on " + strings.Join(firstOf(names, maxNamed), ", ")
+	if len(short) > 0 {
+		return text + "; the ring has too few nodes for a quorum of " + strings.Join(firstOf(short, maxNamed), ", ")
+	}
+	if len(names) == 0 {
+		return "none: the agents have seen no keyspace of an application"
+	}
+	return text
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // maxKeyspacesAge is how long a list of keyspaces counts. Agents read one each hour.
@@ -59,7 +60,7 @@ func PictureOf(ctx context.Context, q state.Querier, cluster string, now time.Ti
 
 	reports = slices.DeleteFunc(slices.Clone(reports), func(t healthReport) bool { return !t.counts })
 	p.Ring = p.roster.ring
-	p.addKeyspaces(reports, now)
+	p.addKeyspaces(cluster, reports, now)
 
 	if !isUpgraded || hasOnlyOldAgents(reports) {
 		p.summary = summaryOf(reports, isUpgraded)
@@ -151,8 +152,8 @@ func (p Peer) member() topology.Member {
 }
 
 // addKeyspaces takes each version of a keyspace that a recent report has, because a member may have read them before a change.
-func (p *Picture) addKeyspaces(reports []healthReport, now time.Time) {
-	unknown, isRead := whyNoKeyspaces(reports), map[[sha256.Size]byte]bool{}
+func (p *Picture) addKeyspaces(cluster string, reports []healthReport, now time.Time) {
+	unknown, isRead := whyNoKeyspaces(cluster, reports), map[[sha256.Size]byte]bool{}
 	versions := map[string]string{}
 
 	for _, t := range reports {
@@ -208,7 +209,7 @@ func (p *Picture) addGroup(group *agentv1.KeyspaceGroup, versions map[string]str
 }
 
 // whyNoKeyspaces explains reports of which none has a recent list of keyspaces.
-func whyNoKeyspaces(reports []healthReport) string {
+func whyNoKeyspaces(cluster string, reports []healthReport) string {
 	if slices.ContainsFunc(reports, func(t healthReport) bool { return t.facts.GetKeyspaces() != nil }) {
 		return "the agents have not read the keyspaces for three hours"
 	}
@@ -216,13 +217,7 @@ func whyNoKeyspaces(reports []healthReport) string {
 		return "the agents are too old to report the keyspaces"
 	}
 
-	const unread = "no agent has read the keyspaces over CQL"
-	for _, t := range reports {
-		if t.facts.Unprobed != "" {
-			return unread + " (" + t.facts.Unprobed + ")"
-		}
-	}
-	return unread
+	return "no agent has read the keyspaces over CQL (`csm cluster health " + resource.Last(cluster) + "` says why)"
 }
 
 // hostIDsOf returns the members that these nodes are. A node that may be any unmatched member stays unknown to the ring.

@@ -19,7 +19,7 @@ func (s *viewLoader) paceNote() (string, error) {
 
 	width, err := ring.WidthOf(s.ctx, s.q, len(s.standings))
 	return fmt.Sprintf("new certificates go to at most %d nodes of one rack at once, never to more than have been proved: "+
-		"the ring can lose any rack", width), err
+		"a rack costs no more queries than one node", width), err
 }
 
 // setWidth sets the width of the waves. Nodes of a rack move together if that affects at most one replica of each range,
