@@ -174,6 +174,7 @@ func findings(r ring, choose func(api.Concern) bool) (out []reason) {
 // risks lists what the operator should weigh before confirming.
 func risks(r ring) []reason {
 	out := findings(r, func(f api.Concern) bool { return slices.Contains(riskFindings, f.Code) })
+	out = append(out, closedPaths(r)...)
 	if len(r.Plan.Members) > 1 {
 		for _, name := range withoutClientAuth(r) {
 			out = append(out, reason{"trust-by-reload", name,
@@ -186,6 +187,23 @@ func risks(r ring) []reason {
 			out = append(out, reason{"running-without-stores", resource.Last(n.Name),
 				"Cassandra runs although its stores do not exist; if it started without TLS, the install is rolled back",
 				"stop Cassandra, and start it when this command tells you to"})
+		}
+	}
+	return out
+}
+
+// closedPaths takes the closed internode paths from the rotation's plan, which limits their number.
+func closedPaths(r ring) (out []reason) {
+	for _, x := range r.Plan.Risks {
+		if x.Code != "peer-unreachable" {
+			continue
+		}
+
+		if len(x.Nodes) == 0 {
+			out = append(out, reason{x.Code, "", x.Message, x.Remedy})
+		}
+		for _, node := range x.Nodes {
+			out = append(out, reason{x.Code, resource.Last(node), x.Message, x.Remedy})
 		}
 	}
 	return out

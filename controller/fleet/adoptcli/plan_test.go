@@ -102,6 +102,21 @@ func TestThePlanNamesKeptNamesRisksAndTheOperatorsSteps(t *testing.T) {
 	}
 }
 
+func TestAClosedPathIsARiskOutsideTheHash(t *testing.T) {
+	r := foreignRing()
+	before := makePlan(r)
+	r.Plan.Risks = []api.Risk{{Code: "peer-unreachable", Nodes: []string{r.Nodes[0].Name}, Message: "the agent cannot reach 10.1.0.3:7000"}}
+
+	p := makePlan(r)
+	text := p.text(func(words string) string { return "csm " + words })
+	if want := "n1: the agent cannot reach 10.1.0.3:7000"; !strings.Contains(text, want) {
+		t.Errorf("the plan lacks %q:\n%s", want, text)
+	}
+	if p.Hash != before.Hash {
+		t.Errorf("got hash %s, want %s", p.Hash, before.Hash)
+	}
+}
+
 func TestTheHashSurvivesProgressButNotAnotherRing(t *testing.T) {
 	planned := foreignRing()
 	planned.Report.Nodes[0].MissingNames = &api.HostNames{DNS: []string{"cql.example"}}

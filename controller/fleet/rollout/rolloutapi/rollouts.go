@@ -163,8 +163,9 @@ type Plan struct {
 }
 
 func (s *api) risks(ctx context.Context, p rollout.Plan) []readiness.Risk {
+	closed := s.Readiness.ClosedPaths(ctx, p.Cluster)
 	if p.Kind != rollout.Renew && p.Kind != rollout.Leaf {
-		return nil
+		return closed
 	}
 	change := readiness.Change{Cluster: p.Cluster}
 	for _, w := range p.Waves {
@@ -172,7 +173,7 @@ func (s *api) risks(ctx context.Context, p rollout.Plan) []readiness.Risk {
 			change.Nodes = append(change.Nodes, m.Node)
 		}
 	}
-	return s.Readiness.Risks(ctx, change, s.Clock.Now())
+	return append(s.Readiness.Risks(ctx, change, s.Clock.Now()), closed...)
 }
 
 // Explanation says what a rollout is waiting for.

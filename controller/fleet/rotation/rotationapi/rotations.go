@@ -141,7 +141,8 @@ func (s *api) rotations() {
 			for _, m := range p.Members {
 				change.Nodes = append(change.Nodes, m.Node)
 			}
-			return &rest.Body[RotationPlan]{Body: RotationPlan{p, s.Readiness.Risks(ctx, change, s.Clock.Now()), p.Impact()}}, nil
+			risks := append(s.Readiness.Risks(ctx, change, s.Clock.Now()), s.Readiness.ClosedPaths(ctx, p.Cluster)...)
+			return &rest.Body[RotationPlan]{Body: RotationPlan{p, risks, p.Impact()}}, nil
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "startRotation", Method: http.MethodPost, Path: base, Tags: tags,
 		DefaultStatus: http.StatusCreated,
