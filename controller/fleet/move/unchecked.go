@@ -43,5 +43,26 @@ func WhyUnproved(ctx context.Context, q state.Querier, node, store string) (stri
 	if !found {
 		return "", err
 	}
-	return fmt.Sprintf("%s failed to verify the %s port of %s: %s", resource.Last(prober), record.PortName(kind), resource.Last(node), detail), nil
+	return describeFailedProof(prober, node, kind, detail), nil
+}
+
+// WhyOpen says which failed probe keeps a node's move open. It returns "" if no probe has failed, or a later one has passed.
+// WhyUnproved cannot tell, because the store records the new leaf only when the move ends.
+func WhyOpen(ctx context.Context, q state.Querier, cluster, node string) (string, error) {
+	var prober, detail string
+	var kind agentv1.PortKind
+	found, err := state.Found(q.QueryRowContext(ctx, `SELECT t.prober, t.kind, t.detail FROM moves m INDEXED BY moves_open
+		CROSS JOIN proof_tasks t ON t.claim = m.claim
+		WHERE m.cluster = ?1 AND m.state = 'open' AND m.node = ?2 AND t.recorded > 0 AND t.deadline_ms > 0 AND t.verdict <> ?3
+		AND NOT EXISTS (SELECT 1 FROM proof_tasks later WHERE later.claim = t.claim AND later.recorded > t.recorded
+			AND later.kind = t.kind AND later.authority = t.authority AND later.deadline_ms > 0 AND later.verdict = ?3)
+		ORDER BY t.recorded DESC LIMIT 1`, cluster, node, int(agentv1.Verdict_VERDICT_ACCEPTED)).Scan(&prober, &kind, &detail))
+	if !found {
+		return "", err
+	}
+	return describeFailedProof(prober, node, kind, detail), nil
+}
+
+func describeFailedProof(prober, node string, kind agentv1.PortKind, detail string) string {
+	return fmt.Sprintf("%s failed to verify the %s port of %s: %s", resource.Last(prober), record.PortName(kind), resource.Last(node), detail)
 }

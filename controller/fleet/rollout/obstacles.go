@@ -2,11 +2,14 @@ package rollout
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -33,9 +36,36 @@ func Explain(ctx context.Context, q state.Querier, name string, now time.Time) (
 			return r, err
 		}
 	}
+	if err := addFailedProofs(ctx, q, r.Spec.Cluster, r.Awaits); err != nil {
+		return r, err
+	}
 	r = r.worded()
 	r.Awaits = withObstacles(r.Awaits, r.Spec.Kind, obstacles)
 	return r, nil
+}
+
+// addFailedProofs gives the cause to each reason whose node the neighbours have failed to verify.
+func addFailedProofs(ctx context.Context, q state.Querier, cluster string, reasons []Reason) error {
+	for i, r := range reasons {
+		if r.Shown.Code != wording.Changing { // a probe is expected to fail until Cassandra's own reload
+			continue
+		}
+
+		why, err := move.WhyOpen(ctx, q, cluster, r.Node)
+		if err != nil {
+			return fmt.Errorf("read the proofs of %s: %w", r.Node, err)
+		}
+		if why != "" {
+			reasons[i].Shown.Detail = why
+			reasons[i].Remedy = "correct that, or the change fails; `csm node moves " + resource.Short(r.Node) + "` lists the attempts"
+		}
+	}
+	return nil
+}
+
+// HasFailedProof reports whether Explain has found a failed probe as the cause of this wait.
+func (r Reason) HasFailedProof() bool {
+	return r.Shown.Code == wording.Changing && r.Shown.Detail != ""
 }
 
 func waitsForAgent(r Reason) bool {

@@ -40,7 +40,7 @@ func planObstacles(ctx context.Context, q state.Querier, now time.Time, p Rotati
 	return out, err
 }
 
-// explainWaves replaces the generic reason "waves" with the obstacle, if the waves wait for an operator. It adds how to end the wait.
+// explainWaves replaces the generic reason "waves" with the obstacle or the failed proof that the waves wait for. It adds how to end the wait.
 func explainWaves(ctx context.Context, q state.Querier, now time.Time, v View, r *Rotation) error {
 	i := slices.IndexFunc(r.Reasons, func(x Reason) bool { return x.Code == "waves" })
 	if i < 0 || r.State != "running" || r.Rollout == "" {
@@ -54,6 +54,8 @@ func explainWaves(ctx context.Context, q state.Querier, now time.Time, v View, r
 	cause := waves.Awaits[0]
 	if cause.Obstacle != "" {
 		r.Reasons[i] = Reason{Code: "waves", Obstacle: cause.Obstacle, Message: cause.Message, Remedy: cause.Remedy}
+	} else if j := slices.IndexFunc(waves.Awaits, Reason.HasFailedProof); j >= 0 {
+		r.Reasons[i].Message, r.Reasons[i].Remedy = waves.Awaits[j].Message, waves.Awaits[j].Remedy
 	}
 	v.addWayOnOfWaves(&r.Reasons[i], cause)
 	r.Reasons[i].Remedy = health.Qualify(r.Cluster, r.Reasons[i].Remedy)
