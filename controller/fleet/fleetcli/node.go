@@ -249,10 +249,17 @@ func nodeMoves(a *cli.App) *cobra.Command {
 	})
 }
 
+// proofsCell gives each cause once, because an agent repeats a failed probe many times.
 func proofsCell(ps []api.Proof) string {
 	var out []string
+	explained := map[string]bool{"": true}
 	for _, p := range ps {
-		out = append(out, fmt.Sprintf("%s:%d %s", resource.Last(p.Prober), p.Port.Port, p.Verdict))
+		cell := fmt.Sprintf("%s:%d %s", resource.Last(p.Prober), p.Port.Port, p.Verdict)
+		if p.Verdict == "unknown" && !explained[p.Detail] {
+			cell += " (" + p.Detail + ")"
+			explained[p.Detail] = true
+		}
+		out = append(out, cell)
 	}
 	return strings.Join(out, ", ")
 }
