@@ -95,8 +95,8 @@ type Instance struct {
 	// Authenticator and InternodeAuthenticator are the classes that authenticate CQL clients and peers, without their
 	// package.
 	Authenticator, InternodeAuthenticator string
-	// AuthReads is auth_read_consistency_level, or the default of Cassandra 4.1 and later.
-	AuthReads string
+	// options has the values of tlschange.Options.
+	options tlschange.Settings
 	// Security is nil if a TLS section is not understood.
 	Security Security
 	// Loaded holds the settings that the running Cassandra started with, or is nil. MarkDormant sets it.

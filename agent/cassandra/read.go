@@ -16,8 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 	"github.com/cassandra-security-manager/csm/agent/company"
 	"github.com/cassandra-security-manager/csm/agent/procfs"
-	"github.com/cassandra-security-manager/csm/internal/authreads"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -156,6 +154,7 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.inst.JMX = r.jmx(top)
 	r.inst.RequestTimeout = requestTimeout(top)
 	r.authenticators(top)
+	r.inst.options = readOptions(top)
 	r.addresses(top)
 	r.portProperties()
 	r.hostNames(top)
@@ -189,7 +188,6 @@ func (r *reader) authenticators(top *snakeyaml.Mapping) {
 	client, _, _ := top.Class("authenticator")
 	peer, _, _ := top.Class("internode_authenticator")
 	i.Authenticator, i.InternodeAuthenticator = strings.TrimPrefix(client, authPackage), strings.TrimPrefix(peer, authPackage)
-	i.AuthReads = clip.Bytes(strings.ToUpper(top.Text(authreads.Key, authreads.Default)), 12)
 	var ok bool
 	if i.OldProtocols, ok = top.Boolean("native_transport_allow_older_protocols", true); !ok {
 		r.notUnderstood(top, "native_transport_allow_older_protocols", "")

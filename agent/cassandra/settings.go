@@ -2,7 +2,10 @@ package cassandra
 
 import (
 	"bytes"
+	"cmp"
+	"strings"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -13,12 +16,28 @@ func (i *Instance) Settings() *tlschange.Settings {
 	if n.Unknown || c.Unknown {
 		return nil
 	}
-	return &tlschange.Settings{Authenticator: i.Authenticator, AuthReads: i.AuthReads, JVM: i.Launch.File,
-		Access: tlschange.Access{Authorizer: clip.Bytes(i.Security["authorizer"], 120), AuditLog: i.AuditOptions.writes()},
-		Internode: tlschange.Internode{Mode: n.Mode, Optional: n.Optional, OptionalUnset: n.Fallback && !n.Optional,
-			ClientAuth: n.ClientAuth, VerifyEndpoints: n.EndpointVerification, Peers: i.PeerTrust()},
-		Client: tlschange.Client{Enabled: c.Enabled, Optional: c.Optional || c.Enabled && i.OtherPorts.SecondCQL != 0,
-			ClientAuth: c.ClientAuth}}
+
+	s := i.options
+	s.JVM, s.Access.AuditLog = i.Launch.File, i.AuditOptions.writes()
+	s.Internode = tlschange.Internode{Mode: n.Mode, Optional: n.Optional, OptionalUnset: n.Fallback && !n.Optional,
+		ClientAuth: n.ClientAuth, VerifyEndpoints: n.EndpointVerification, Peers: i.PeerTrust()}
+	s.Client = tlschange.Client{Enabled: c.Enabled, Optional: c.Optional || c.Enabled && i.OtherPorts.SecondCQL != 0, ClientAuth: c.ClientAuth}
+	return &s
+}
+
+// The longest values of an option that an agent reports, in bytes.
+const maxClass, maxConstant = 120, 12
+
+func readOptions(top *snakeyaml.Mapping) (s tlschange.Settings) {
+	for _, o := range tlschange.Options {
+		value := clip.Bytes(strings.ToUpper(top.Text(o.Key, o.Unset)), maxConstant)
+		if o.IsClass {
+			class, _, _ := top.Class(o.Key)
+			value = clip.Bytes(cmp.Or(strings.TrimPrefix(class, authPackage), o.Unset), maxClass)
+		}
+		o.Set(&s, value)
+	}
+	return s
 }
 
 // UnnamedClientTrust returns the store of the CQL port if the client section does not name its truststore and password.

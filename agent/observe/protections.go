@@ -69,8 +69,10 @@ func (r *Round) Try(ctx context.Context, protection string) Outcome {
 		return r.tryLogin(ctx, r.Examined.cql.Result, "")
 	case protection == tlschange.NoDefaultPassword:
 		return r.tryLogin(ctx, r.Examined.cql.Result, tlschange.DefaultRole)
+	case protection == tlschange.PermissionsChecked:
+		return r.tryForbiddenQuery(ctx)
 	}
-	return r.tryForbiddenQuery(ctx)
+	return Outcome{Detail: "this agent does not know how to try it"}
 }
 
 func (r *Round) probe(ctx context.Context, p cassandra.Port) probe.Result {

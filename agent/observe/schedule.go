@@ -12,20 +12,11 @@ import (
 )
 
 const (
-	// oftenEvery is for what CQL or nodetool can change, and for what Cassandra does not log.
-	oftenEvery = 2 * time.Minute
-	// rarelyEvery is for what only a restart changes. Cassandra logs an error for each refused handshake.
-	rarelyEvery = 6 * time.Hour
+	// oftenEvery and rarelyEvery are for the other ports. Cassandra logs an error for each refused handshake.
+	oftenEvery, rarelyEvery = 2 * time.Minute, 6 * time.Hour
 	// An attempt that did not pass is repeated after firstRetry. The pause then doubles.
 	firstRetry = 5 * time.Second
 )
-
-var intervals = map[string]time.Duration{
-	tlschange.InternodeTLS: rarelyEvery, tlschange.InternodeCertificates: rarelyEvery,
-	tlschange.ClientTLS: rarelyEvery, tlschange.ClientCertificates: rarelyEvery, tlschange.PermissionsChecked: rarelyEvery,
-	tlschange.NodesOnly: rarelyEvery, tlschange.JMXClosed: rarelyEvery, tlschange.PostQuantum: rarelyEvery,
-	tlschange.LoginsRequired: oftenEvery, tlschange.NoDefaultPassword: oftenEvery, tlschange.AuditLogOn: oftenEvery,
-}
 
 // A Schedule holds the last attempt on each protection of one Cassandra process.
 type Schedule map[string]lastAttempt
@@ -39,21 +30,21 @@ type lastAttempt struct {
 // Due returns the required protections to try now. It leaves out those that an agent cannot try.
 func (s Schedule) Due(required []string, now time.Time, all bool) []string {
 	return slices.DeleteFunc(slices.Clone(required), func(name string) bool {
-		return intervals[name] == 0 || !all && now.Before(s[name].next)
+		return tlschange.ProtectionNamed(name).TryEvery == 0 || !all && now.Before(s[name].next)
 	})
 }
 
 // Record notes an attempt at now. Silence does not end a loss, or a busy node would resolve its own page.
 func (s Schedule) Record(name string, o Outcome, now time.Time) {
-	last := s[name]
+	last, interval := s[name], tlschange.ProtectionNamed(name).TryEvery
 	if o == kept || o == lost || last.proof.GetResult() != lost.Result {
 		last.proof = &agentv1.ProtectionProof{Name: name, Result: o.Result, Time: timestamppb.New(now), Detail: clip.Bytes(o.Detail, 190)}
 	}
 
 	if o == kept {
-		last.retry, last.next = 0, now.Add(intervals[name])
+		last.retry, last.next = 0, now.Add(interval)
 	} else {
-		last.retry = min(max(2*last.retry, firstRetry), intervals[name])
+		last.retry = min(max(2*last.retry, firstRetry), interval)
 		last.next = now.Add(last.retry)
 	}
 	s[name] = last

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
-	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -16,16 +15,17 @@ import (
 // They include store passwords, and never leave the node.
 type SecurityKeys map[string]map[string]string
 
-// topKeys are the keys at the top level that come back with a protection.
-var topKeys = map[string][]string{
-	tlschange.InternodeCertificates: {"internode_authenticator"},
-	tlschange.LoginsRequired:        {"authenticator", "role_manager", "network_authorizer", "cidr_authorizer", authreads.Key},
-	tlschange.PermissionsChecked:    {"authorizer"},
-}
-
 func securityKeys(data []byte) (SecurityKeys, error) {
+	sections, kept := []string{""}, []string{}
+	for _, p := range tlschange.AllProtections {
+		if !slices.Contains(sections, p.Section) {
+			sections = append(sections, p.Section)
+		}
+		kept = append(kept, p.TopKeys()...)
+	}
+
 	keys := SecurityKeys{}
-	for _, section := range []string{"", tlschange.InternodeSection, tlschange.ClientSection, tlschange.AuditSection} {
+	for _, section := range sections {
 		entries, err := yamledit.Entries(data, section)
 		if err != nil {
 			return nil, notEditable(err.Error())
@@ -33,7 +33,6 @@ func securityKeys(data []byte) (SecurityKeys, error) {
 		keys[section] = entries
 	}
 
-	kept := slices.Concat(slices.Collect(maps.Values(topKeys))...)
 	maps.DeleteFunc(keys[""], func(key, _ string) bool { return !slices.Contains(kept, key) })
 	return keys, nil
 }
@@ -61,12 +60,12 @@ func (k SecurityKeys) recall(data []byte, have, want tlschange.Settings) ([]byte
 		return nil, err
 	}
 
-	for _, protection := range have.Lacks(want.Protections()) {
-		section, keys := k.sectionKeys(protection, have, present)
-		if data, err = k.write(data, section, keys); err != nil {
+	for _, name := range have.Lacks(want.Protections()) {
+		p := tlschange.ProtectionNamed(name)
+		if data, err = k.write(data, p.Section, k.sectionKeys(p.Section, have, present)); err != nil {
 			return nil, err
 		}
-		if data, err = k.write(data, "", topKeys[protection]); err != nil {
+		if data, err = k.write(data, "", p.TopKeys()); err != nil {
 			return nil, err
 		}
 	}
@@ -74,27 +73,17 @@ func (k SecurityKeys) recall(data []byte, have, want tlschange.Settings) ([]byte
 }
 
 // sectionKeys selects all keys of a section that is turned off. A section that is still on keeps the stores that it names.
-func (k SecurityKeys) sectionKeys(protection string, have tlschange.Settings, present SecurityKeys) (section string, keys []string) {
-	var on bool
-	switch protection {
-	case tlschange.InternodeTLS, tlschange.InternodeCertificates:
-		section, on = tlschange.InternodeSection, have.Internode.Mode != "none"
-	case tlschange.ClientTLS, tlschange.ClientCertificates:
-		section, on = tlschange.ClientSection, have.Client.Enabled
-	case tlschange.AuditLogOn:
-		section = tlschange.AuditSection
-	default:
-		return "", nil
-	}
+func (k SecurityKeys) sectionKeys(section string, have tlschange.Settings, present SecurityKeys) (keys []string) {
+	on := map[string]bool{tlschange.InternodeSection: have.Internode.Mode != "none", tlschange.ClientSection: have.Client.Enabled}[section]
 
 	switch {
-	case len(k[section]) == 0:
+	case section == "", len(k[section]) == 0:
 	case !on:
 		keys = slices.AppendSeq(slices.Sorted(maps.Keys(k[section])), maps.Keys(present[section]))
 	case present[section]["truststore"] == "":
 		keys = []string{"truststore", "truststore_password", "truststore_password_file"}
 	}
-	return section, keys
+	return keys
 }
 
 func (k SecurityKeys) write(data []byte, section string, keys []string) ([]byte, error) {

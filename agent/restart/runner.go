@@ -131,7 +131,9 @@ func (r *Runner) Observe(inst *cassandra.Instance) {
 		_ = r.save() // logged; the next run compares the times again
 	}
 	if running := r.running(); running != nil {
-		running.AuthReads = cmp.Or(running.AuthReads, inst.AuthReads) // an older agent did not save it
+		if file := inst.Settings(); file != nil { // an older agent saved fewer options
+			*running = running.WithAddedOptions(*file)
+		}
 		inst.MarkDormant(*running)
 	}
 	r.keepStartedScript()

@@ -14269,6 +14269,9 @@ components:
           description: nodes that run with it
           format: int64
           type: integer
+        optional:
+          description: a cluster can be safe without it
+          type: boolean
         proof:
           description: absent if the controllers keep it
           examples:
@@ -18263,6 +18266,20 @@ components:
     SecurePlan:
       additionalProperties: false
       properties:
+        canAdd:
+          description: the stages that add takes
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        canSkip:
+          description: the stages that skip takes
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         clients:
           description: seen in the last 30 days
           items:
@@ -18397,6 +18414,9 @@ components:
           examples:
             - logins
           type: string
+        optional:
+          description: a cluster counts as secured without it
+          type: boolean
         state:
           enum:
             - pending

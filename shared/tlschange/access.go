@@ -55,17 +55,15 @@ func Opens(from, to Settings) bool {
 		a.Known() && b.Known() && (a.Authorizer != NoPermissions && b.Authorizer == NoPermissions || a.AuditLog && !b.AuditLog)
 }
 
-func (a Access) mayBecome(to Access) bool {
-	builtIn := func(class string) bool { return class == NoPermissions || class == Permissions }
-	return !to.Known() || a.Authorizer == to.Authorizer || builtIn(a.Authorizer) && builtIn(to.Authorizer)
-}
-
 func (a Access) changesTo(to Access) []KeyChange {
 	if !to.Known() {
 		return nil
 	}
 	top, audit := section{}, section{name: AuditSection}
-	top.set("authorizer", a.Authorizer, to.Authorizer)
+	if !a.Known() { // Options lists no change from an unknown value
+		top.write("authorizer", "", to.Authorizer)
+	}
+
 	audit.set("enabled", strconv.FormatBool(a.AuditLog), strconv.FormatBool(to.AuditLog))
 	if !a.AuditLog && to.AuditLog {
 		audit.write("included_categories", "", Quote(auditCategories))

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -49,26 +48,31 @@ type Paths struct {
 	Keystore, Truststore string
 }
 
-var authenticators = map[string]string{
-	"":        "", // the key is not set
-	NoLogins:  NoLogins,
-	Passwords: Passwords,
-	Certificates: "{class_name: org.apache.cassandra.auth." + Certificates +
-		", parameters: {validator_class_name: org.apache.cassandra.auth.SpiffeCertificateValidator}}",
-}
-
 // Check refuses a change to a value that no migration writes. Settings come over the network, and end up in cassandra.yaml.
 func Check(from, to Settings) error {
-	clientAuth := []string{"true", "false", "optional"}
-	_, knownFrom := authenticators[from.Authenticator]
-	_, knownTo := authenticators[to.Authenticator]
-	if slices.Contains([]string{"none", "dc", "rack", "all"}, to.Internode.Mode) && slices.Contains(clientAuth, to.Internode.ClientAuth) &&
-		slices.Contains(clientAuth, to.Client.ClientAuth) && (to.Authenticator == from.Authenticator || knownFrom && knownTo) &&
-		from.Access.mayBecome(to.Access) && to.Internode.Peers <= OnlyPeerCA && authreads.MayChange(from.AuthReads, to.AuthReads) {
+	if isWritable(from, to) {
 		return nil
 	}
 	return fault.New(fault.Invalid, "bad-settings", "a migration does not write the settings %.300q", to.Proto().String()).
 		Do("give all nodes the same authenticator; controllers and agents must be of compatible releases")
+}
+
+func isWritable(from, to Settings) bool {
+	for _, o := range Options {
+		if !o.mayChange(&from, &to) {
+			return false
+		}
+	}
+	if to.Access.Known() && !from.Access.Known() {
+		return false
+	}
+
+	for _, value := range []string{to.Internode.ClientAuth, to.Client.ClientAuth} {
+		if !slices.Contains([]string{"true", "false", "optional"}, value) {
+			return false
+		}
+	}
+	return slices.Contains([]string{"none", "dc", "rack", "all"}, to.Internode.Mode) && to.Internode.Peers <= OnlyPeerCA
 }
 
 // Changes lists the keys that take cassandra.yaml from one set of settings to another. It never removes a store, so the
@@ -104,12 +108,12 @@ func Changes(from, to Settings, paths Paths) []KeyChange {
 	if c.ClientAuth == "false" && d.ClientAuth != "false" && paths.ClientTruststore != "" {
 		client.addFile("truststore", paths.ClientTruststore)
 	}
+
 	var top section
-	if from.Authenticator != to.Authenticator {
-		top.write("authenticator", from.Authenticator, authenticators[to.Authenticator])
-	}
-	if authreads.Differ(from.AuthReads, to.AuthReads) {
-		top.write(authreads.Key, from.AuthReads, authreads.Written(to.AuthReads))
+	for _, o := range Options {
+		if o.differs(&from, &to) {
+			top.write(o.Key, *o.field(&from), o.yaml(&to))
+		}
 	}
 	return slices.Concat(node.changes, client.changes, top.changes, from.Access.changesTo(to.Access), from.JVM.changesTo(to.JVM))
 }

@@ -3,7 +3,8 @@
 package tlschange
 
 import (
-	"github.com/cassandra-security-manager/csm/internal/authreads"
+	"slices"
+
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -57,6 +58,10 @@ type Client struct {
 // AcceptsTLS reports whether the internode port accepts TLS.
 func (i Internode) AcceptsTLS() bool { return i.Mode != "none" || i.Optional }
 
+func (i Internode) requiresTLS() bool { return i.Mode == "all" && !i.Optional }
+
+func (i Internode) requiresCertificates() bool { return i.requiresTLS() && i.ClientAuth == "true" }
+
 // AcceptsTLS reports whether the CQL port accepts TLS.
 func (c Client) AcceptsTLS() bool { return c.Enabled || c.Optional }
 
@@ -93,10 +98,15 @@ func FromProto(p *agentv1.TLSSettings) *Settings {
 	if p == nil {
 		return nil
 	}
-	return &Settings{Authenticator: p.Authenticator, Client: Client{p.ClientEnabled, p.ClientOptional, p.ClientAuth},
+
+	s := &Settings{Client: Client{p.ClientEnabled, p.ClientOptional, p.ClientAuth},
 		Internode: Internode{p.Internode, p.InternodeOptional, p.InternodeOptionalUnset, p.InternodeClientAuth, p.VerifyEndpoints,
 			PeerTrust(p.PeerTrust)},
-		Access: Access{p.Authorizer, p.AuditLog}, JVM: JVM{p.GuardJmx, p.PostQuantum}, AuthReads: p.AuthReads}
+		Access: Access{AuditLog: p.AuditLog}, JVM: JVM{p.GuardJmx, p.PostQuantum}}
+	for _, o := range Options {
+		o.Set(s, *o.wire(p))
+	}
+	return s
 }
 
 // Proto converts to the protocol message. It returns nil for nil.
@@ -104,15 +114,26 @@ func (s *Settings) Proto() *agentv1.TLSSettings {
 	if s == nil {
 		return nil
 	}
+
 	n, c := s.Internode, s.Client
-	return &agentv1.TLSSettings{Internode: n.Mode, InternodeOptional: n.Optional, InternodeOptionalUnset: n.OptionalUnset,
+	p := &agentv1.TLSSettings{Internode: n.Mode, InternodeOptional: n.Optional, InternodeOptionalUnset: n.OptionalUnset,
 		InternodeClientAuth: n.ClientAuth, VerifyEndpoints: n.VerifyEndpoints, ClientEnabled: c.Enabled, ClientOptional: c.Optional,
-		ClientAuth: c.ClientAuth, Authenticator: s.Authenticator, Authorizer: s.Access.Authorizer, AuditLog: s.Access.AuditLog,
-		PeerTrust: uint32(n.Peers), GuardJmx: s.JVM.GuardJMX, PostQuantum: s.JVM.PostQuantum, AuthReads: s.AuthReads}
+		ClientAuth: c.ClientAuth, AuditLog: s.Access.AuditLog, PeerTrust: uint32(n.Peers), GuardJmx: s.JVM.GuardJMX, PostQuantum: s.JVM.PostQuantum}
+	for _, o := range Options {
+		*o.wire(p) = *o.field(s)
+	}
+	return p
 }
 
-// Same reports whether both settings are known and equal. It compares Access and AuthReads only if both have them.
+// Same reports whether both settings are known and equal. It compares Access and each Option only if both have them.
 func Same(a, b *Settings) bool {
-	return a != nil && b != nil && a.Internode == b.Internode && a.Client == b.Client && a.Authenticator == b.Authenticator && a.JVM == b.JVM &&
-		(a.Access == b.Access || !a.Access.Known() || !b.Access.Known()) && !authreads.Differ(a.AuthReads, b.AuthReads)
+	switch {
+	case a == nil || b == nil:
+		return false
+	case a.Internode != b.Internode, a.Client != b.Client, a.JVM != b.JVM:
+		return false
+	case a.Access.Known() && b.Access.Known() && a.Access != b.Access:
+		return false
+	}
+	return !slices.ContainsFunc(Options, func(o Option) bool { return o.differs(a, b) })
 }

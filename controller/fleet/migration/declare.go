@@ -11,16 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// promised returns the protections that the cluster has at the end of a run with the goal Secure.
-func (r *run) promised() (names []string) {
-	for i := range stages {
-		if x := &stages[i]; r.has(x) && !slices.Contains(r.Spec.Skip, x.name) {
-			names = append(names, x.protections...)
-		}
-	}
-	return protection.Effective(names)
-}
-
 // milestones are the points of a run at which the required protections change.
 type milestones struct{ back, lastRestart, finished bool }
 

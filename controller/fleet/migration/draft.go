@@ -171,7 +171,8 @@ func (d *draft) resolve(s Spec) {
 			m.Origin = *file
 		}
 		if s.Goal != Secure && (s.Goal != Restart || !d.keepsProtections) { // the other goals must store and decide what older controllers do
-			m.Origin.Access, m.Origin.AuthReads = tlschange.Access{}, ""
+			m.Origin = m.Origin.WithoutAddedOptions()
+			m.Origin.Access = tlschange.Access{}
 		}
 		d.members = append(d.members, m)
 	}

@@ -87,7 +87,7 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 	for i := range f.nodes {
 		f.byName[f.nodes[i].Node] = &f.nodes[i]
 	}
-	f.hideAuthReads()
+	f.hideOptions()
 	if err := f.readPicture(ctx, q, s.Cluster); err != nil {
 		return f, err
 	}

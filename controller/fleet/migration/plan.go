@@ -184,15 +184,6 @@ func (r *run) passTitle(pass int) string {
 	return []string{"restore the required protections", "accept TLS", "encrypt links", "refuse plaintext", "log in by certificate"}[pass]
 }
 
-// enforcedStages returns the stages that the last pass is named after. The optional ones count only if there is no other.
-func (r *run) enforcedStages() []string {
-	isEnforced := func(x *stage) bool { return x.set != nil && x.name != StageCertificates && r.adds(x) }
-	if names := stageNames(func(x *stage) bool { return isEnforced(x) && !x.isOptional() }); len(names) > 0 {
-		return names
-	}
-	return stageNames(isEnforced)
-}
-
 // movesToPeerCA reports whether a pass only takes a step towards the peer CA.
 func (r *run) movesToPeerCA(pass int) bool {
 	isStep := pass == tlschange.Accept || pass == tlschange.Encrypt

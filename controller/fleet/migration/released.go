@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // Until an upgrade is finalized, Apply must decide exactly as the other controllers do. This file has what only that needs.
@@ -41,6 +41,9 @@ type rules struct {
 	checksPeers, secures, keepsProtections, seesAuthReads, sparesRing, patchesPods, judgesEachRestart bool
 
 	bearsRepairs, watchesTogether, restartsRacks, asksRing bool
+
+	// hidden are the options whose numbers are not in force.
+	hidden []tlschange.Option
 }
 
 func readRules(ctx context.Context, q state.Querier) (r rules, err error) {
@@ -52,19 +55,32 @@ func readRules(ctx context.Context, q state.Querier) (r rules, err error) {
 			return r, fmt.Errorf("read the schema: %w", err)
 		}
 	}
+
+	for _, o := range tlschange.Options {
+		if o.Since == 0 {
+			continue
+		}
+
+		isInForce, err := state.InForce(ctx, q, o.Since)
+		if err != nil {
+			return r, fmt.Errorf("read the schema: %w", err)
+		}
+		if !isInForce {
+			r.hidden = append(r.hidden, o)
+		}
+	}
 	return r, nil
 }
 
-// hideAuthReads removes an option from the reports that earlier controllers do not see.
-func (f *facts) hideAuthReads() {
-	for i := 0; i < len(f.nodes) && !f.seesAuthReads; i++ {
-		reported := proto.CloneOf(f.nodes[i].Migration) // other readers share it
-		for _, s := range []*agentv1.TLSSettings{reported.GetFile(), reported.GetRunning()} {
-			if s != nil {
-				s.AuthReads = ""
-			}
+// hideOptions removes the options from the reports that earlier controllers do not see.
+func (f *facts) hideOptions() {
+	for _, o := range f.hidden {
+		for i := range f.nodes {
+			reported := proto.CloneOf(f.nodes[i].Migration) // other readers share it
+			o.Hide(reported.GetFile())
+			o.Hide(reported.GetRunning())
+			f.nodes[i].Migration = reported
 		}
-		f.nodes[i].Migration = reported
 	}
 }
 

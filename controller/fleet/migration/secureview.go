@@ -23,6 +23,9 @@ type SecurePlan struct {
 	Roles     []string         `json:"roles,omitempty" doc:"the roles that the ring has, if CSM can read them"`
 	HostNames []AddedHostNames `json:"hostNames,omitempty" doc:"add these to the names of the nodes before the start"`
 
+	CanSkip []string `json:"canSkip,omitempty" doc:"the stages that skip takes"`
+	CanAdd  []string `json:"canAdd,omitempty" doc:"the stages that add takes"`
+
 	// isIncomplete means that a node cannot list its clients.
 	isIncomplete bool
 }
@@ -33,6 +36,8 @@ type SecureStage struct {
 	Title string `json:"title"`
 	State string `json:"state" enum:"pending,done,skipped"`
 	Back  string `json:"back" doc:"how to undo it"`
+
+	Optional bool `json:"optional,omitempty" doc:"a cluster counts as secured without it"`
 }
 
 // SecureClient is a client with what it must do before the last pass.
@@ -80,7 +85,7 @@ func (r *run) describeStages() (out []SecureStage) {
 
 	for i := range stages {
 		x := &stages[i]
-		v := SecureStage{x.name, x.title, "pending", x.wayBack()}
+		v := SecureStage{x.name, x.title, "pending", x.wayBack(), x.canBeAdded()}
 		areRolesDone := x.set == nil && s.RolesWritten && (x.name != StageRetire || s.RolesFinished)
 
 		switch {
@@ -116,6 +121,7 @@ func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
 	a := d.advise(p)
 	v := &SecurePlan{Stages: d.describeStages(), Restarts: p.countRestarts(), Quiet: d.Spec.Quiet.String(), Warnings: a.warnings,
 		Notes: a.notes, Clients: []SecureClient{}, HostNames: d.addedHostNames(), isIncomplete: len(blindNodes(d.facts, true)) > 0}
+	v.CanSkip, v.CanAdd = stageNames(func(*stage) bool { return true }), stageNames((*stage).canBeAdded)
 	if d.roles != nil {
 		v.Roles = d.roles.Names
 	}

@@ -1,9 +1,6 @@
 package migration
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -218,61 +215,4 @@ func (r *run) withPeerCA(s settings, level int) settings {
 		s.Internode.Peers = max(s.Internode.Peers, tlschange.PeerTrust(level))
 	}
 	return s
-}
-
-func (x *stage) isOptional() bool { return x.obstacle != nil }
-
-func (x *stage) wayBack() string { return cmp.Or(x.back, "`csm migration rollback`") }
-
-// stageNames returns the names of the stages that match.
-func stageNames(matches func(*stage) bool) (names []string) {
-	for i := range stages {
-		if matches(&stages[i]) {
-			names = append(names, stages[i].name)
-		}
-	}
-	return names
-}
-
-// has reports whether the ring is to end with a stage's result.
-func (r *run) has(x *stage) bool {
-	if x.isOptional() {
-		return slices.Contains(r.Spec.Doors, x.name)
-	}
-	return r.Secure != nil && !r.Secure.skips(x.name)
-}
-
-// adds reports whether the ring lacked that result at the start.
-func (r *run) adds(x *stage) bool {
-	if x.isOptional() {
-		return r.has(x) && !r.allShow(x, 0)
-	}
-	return r.has(x) && r.Secure.runs(x.name)
-}
-
-// withStages returns the settings s as the run's stages make them for a member at a level.
-func (r *run) withStages(s settings, m *member, level int) settings {
-	for i := range stages {
-		x := &stages[i]
-		if x.set != nil && r.has(x) && (x.from == nil || *x.from(m) != 0 && level >= *x.from(m)) {
-			s = x.set(r, s, level)
-		}
-	}
-	return s
-}
-
-// allShow reports whether the settings of all members have a stage's result at a level.
-func (r *run) allShow(x *stage, level int) bool {
-	lacks := func(m *member) bool {
-		if x.from != nil {
-			return level < *x.from(m)
-		}
-		return x.shownBy == nil || !x.shownBy(*r.settingsAt(m, level))
-	}
-	return len(r.members) > 0 && !slices.ContainsFunc(r.members, lacks)
-}
-
-// roleStages returns the stages for which a controller must log in to the ring.
-func (r *run) roleStages() []string {
-	return stageNames(func(x *stage) bool { return x.writesRoles && r.adds(x) })
 }

@@ -131,8 +131,7 @@ func (c Cluster) strongest() (best tlschange.Settings) {
 			best = *s
 		}
 	}
-	best.AuthReads = "" // only a migration chooses it, and earlier controllers do not see it
-	return best
+	return best.WithoutAddedOptions() // only a migration chooses them, and earlier controllers do not see them
 }
 
 // HasLost reports whether any node was last seen without a protection.
@@ -151,8 +150,7 @@ func (n Node) laterList(d Declared) []string {
 }
 
 // usual has the values of `csm cluster secure`. They stand in for a model that a restore has lost.
-var usual = tlschange.Settings{Authenticator: tlschange.Passwords,
-	Access: tlschange.Access{Authorizer: tlschange.Permissions, AuditLog: true}}.After(tlschange.Require, false)
+var usual = tlschange.Secured(Doors...).WithoutAddedOptions()
 
 // obeys returns the protections that the node must have, and their values.
 func (n Node) obeys(d Declared) (required []string, model tlschange.Settings) {

@@ -69,9 +69,9 @@ func (n Node) clusterID() string { return resource.Segment(n.Name, "clusters") }
 func (n Node) losses(required []string) []health.Condition {
 	var lost, texts []string
 	for _, r := range rules {
-		if slices.Contains(required, r.name) && r.name != tlschange.NoDefaultPassword && n.lacks(r.name) {
-			if lost = append(lost, r.name); !slices.Contains(lost, r.needs) {
-				texts = append(texts, r.loss)
+		if slices.Contains(required, r.Name) && r.Name != tlschange.NoDefaultPassword && n.lacks(r.Name) {
+			if lost = append(lost, r.Name); !slices.Contains(lost, r.Needs) {
+				texts = append(texts, r.Loss)
 			}
 		}
 	}
@@ -198,8 +198,8 @@ func (n Node) untested(required []string, now time.Time) []health.Condition {
 	}
 
 	for _, r := range rules {
-		if why := n.whyUntested(r.name, now); why != "" && n.proof(r.name) != nil && slices.Contains(required, r.name) && !n.lacks(r.needs) {
-			return []health.Condition{protectionUntested.On(n.Name, "the protection %s is not tested; %s", r.name, why).
+		if why := n.whyUntested(r.Name, now); why != "" && n.proof(r.Name) != nil && slices.Contains(required, r.Name) && !n.lacks(r.Needs) {
+			return []health.Condition{protectionUntested.On(n.Name, "the protection %s is not tested; %s", r.Name, why).
 				Fix("correct that, then run {}", "csm protection prove "+n.clusterID())}
 		}
 	}

@@ -1,7 +1,6 @@
 package protection
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -116,8 +115,7 @@ func Raise(a *state.Apply, cluster string, names []string, model tlschange.Setti
 	if !model.Access.Known() {
 		model.Access = d.Model.Access
 	}
-	model.AuthReads = cmp.Or(model.AuthReads, d.Model.AuthReads)
-	d.Model = model.Raised(d.Required, d.Model)
+	d.Model = model.WithAddedOptions(d.Model).Raised(d.Required, d.Model)
 	return d.redeclare(a, cluster, Effective(slices.Concat(c.Required(), names)), raised, actor, reason)
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // Doors are the protections that not every node can have. A secured cluster may lack them, so CSM names each one that is open.
-var Doors = []string{tlschange.NodesOnly, tlschange.JMXClosed, tlschange.PostQuantum}
+var Doors = tlschange.ProtectionNames(func(p *tlschange.Protection) bool { return p.IsDoor })
 
 // OpenDoor is such a protection that running nodes lack, or a port that is open or unknown.
 type OpenDoor struct {
@@ -83,22 +83,22 @@ func (c Cluster) OpenDoors() []OpenDoor {
 	out := []OpenDoor{}
 	for _, r := range rules {
 		open := slices.DeleteFunc(slices.Clone(c.Nodes), func(n Node) bool {
-			has, _ := n.has(r.name)
+			has, _ := n.has(r.Name)
 			return has || !n.Running
 		})
-		if len(open) == 0 || !slices.Contains(Doors, r.name) {
+		if len(open) == 0 || !r.IsDoor {
 			continue
 		}
 
-		d := OpenDoor{r.name, open[0].id() + " " + r.loss,
-			cmp.Or(c.Obstacle(r.name), fmt.Sprintf("run `csm cluster secure %s --add %s`", resource.Last(c.Name), r.name))}
-		if open[0].door(r.name) == nil {
+		d := OpenDoor{r.Name, open[0].id() + " " + r.Loss,
+			cmp.Or(c.Obstacle(r.Name), fmt.Sprintf("run `csm cluster secure %s --add %s`", resource.Last(c.Name), r.Name))}
+		if open[0].door(r.Name) == nil {
 			d.Message = "CSM cannot tell whether " + d.Message
 		}
 		if len(open) > 1 {
 			d.Message += fmt.Sprintf(" (%d of %d nodes)", len(open), len(c.Nodes))
 		}
-		if clients := c.JMXClients(); r.name == tlschange.JMXClosed && len(clients) > 0 {
+		if clients := c.JMXClients(); r.Name == tlschange.JMXClosed && len(clients) > 0 {
 			d.Remedy = "give JMX a login, because " + strings.Join(clients, ", ") + " used it; to cut that off, " + d.Remedy
 		}
 		out = append(out, d)

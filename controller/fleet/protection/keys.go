@@ -9,15 +9,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/internal/authreads"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
-
-// Shipped are the settings of Apache's cassandra.yaml.
-var Shipped = tlschange.Settings{Internode: tlschange.Internode{Mode: "none", ClientAuth: "false"},
-	Client: tlschange.Client{ClientAuth: "false"}, Authenticator: tlschange.NoLogins,
-	Access: tlschange.Access{Authorizer: tlschange.NoPermissions}, AuthReads: authreads.Default}
 
 // ReadStores returns a node's stores by their section of cassandra.yaml.
 func ReadStores(ctx context.Context, q state.Querier, node string) (map[string]*agentv1.StoreFacts, error) {
@@ -43,13 +37,13 @@ func ReadStores(ctx context.Context, q state.Querier, node string) (map[string]*
 	return stores, nil
 }
 
-// AllKeys returns the keys in which settings differ from Shipped.
+// AllKeys returns the keys in which settings differ from Apache's file.
 //
 // It names the node's present stores, or else those that a migration creates. It leaves out what only the operator's own
 // template knows: the type of other stores than PKCS#12, another authenticator, and the categories of their audit log.
 func AllKeys(want tlschange.Settings, folder string, stores map[string]*agentv1.StoreFacts, ownAuditLog bool) []tlschange.KeyChange {
 	keys := []tlschange.KeyChange{}
-	for _, k := range tlschange.Changes(Shipped, want, tlschange.Paths{StoreFolder: folder}) {
+	for _, k := range tlschange.Changes(tlschange.Shipped(), want, tlschange.Paths{StoreFolder: folder}) {
 		if len(stores) == 1 && stores[k.Section] == nil && (k.Key == "keystore" || k.Key == "truststore") {
 			k.To = tlschange.Quote(path.Join(folder, storeOfSection[k.Section]+"-"+k.Key+".p12"))
 		}

@@ -13,38 +13,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// A rule describes one protection. loss and proof are sentences without their subject, which is a node.
-type rule struct {
-	name, title, loss, proof string
-	// needs is the protection without which this one has no effect.
-	needs string
-}
-
 // rules lists each protection after the one that it needs.
-var rules = []rule{
-	{tlschange.InternodeTLS, "TLS between nodes", "accepts plaintext from other nodes", "refused plaintext on the internode port", ""},
-	{tlschange.InternodeCertificates, "node certificates", "accepts nodes without a certificate", "refused a node without a certificate",
-		tlschange.InternodeTLS},
-	{tlschange.ClientTLS, "TLS for clients", "accepts clients in plaintext", "refused a plaintext connection", ""},
-	{tlschange.ClientCertificates, "client certificates", "accepts clients without a certificate",
-		"refused a connection without a certificate", tlschange.ClientTLS},
-	{tlschange.LoginsRequired, "logins", "accepts sessions without a login", "refused a session without a login", ""},
-	{tlschange.PermissionsChecked, "permissions", "checks no permissions", "refused a query without permission", tlschange.LoginsRequired},
-	{tlschange.AuditLogOn, "audit log", "has its audit log off or filtered", "has its audit log on", ""},
-	{tlschange.NoDefaultPassword, "no default password", "accepts the default password of cassandra",
-		"refused the default password of cassandra", tlschange.LoginsRequired},
-	{tlschange.NodesOnly, "only nodes on the internode port", "accepts other certificates than its nodes' on the internode port",
-		"refused the CA of applications on the internode port", tlschange.InternodeCertificates},
-	{tlschange.JMXClosed, "JMX local or with a login", "accepts remote JMX without a login", "refused remote JMX without a login", ""},
-	{tlschange.PostQuantum, "post-quantum key exchange", "uses a classical key exchange", "chose X25519MLKEM768 on both ports",
-		tlschange.ClientTLS},
-	{tlschange.RoleReplicas, "replicas of roles", "", "", tlschange.LoginsRequired},
-}
+var rules = tlschange.AllProtections
 
 // Names returns all protections.
 func Names() (names []string) {
 	for _, r := range rules {
-		names = append(names, r.name)
+		names = append(names, r.Name)
 	}
 	return names
 }
@@ -62,8 +37,8 @@ func CheckNames(names []string) error {
 // Effective returns the names in the order of the rules, without those that lack the protection that they need.
 func Effective(names []string) (out []string) {
 	for _, r := range rules {
-		if slices.Contains(names, r.name) && (r.needs == "" || slices.Contains(out, r.needs)) {
-			out = append(out, r.name)
+		if slices.Contains(names, r.Name) && (r.Needs == "" || slices.Contains(out, r.Needs)) {
+			out = append(out, r.Name)
 		}
 	}
 	return out
@@ -73,8 +48,8 @@ func Effective(names []string) (out []string) {
 func withNeeded(names []string) []string {
 	out := slices.Clone(names)
 	for _, r := range slices.Backward(rules) {
-		if slices.Contains(out, r.name) {
-			out = append(out, r.needs)
+		if slices.Contains(out, r.Name) {
+			out = append(out, r.Needs)
 		}
 	}
 	return Effective(out)

@@ -62,9 +62,9 @@ func (g portGroup) lost(required []string) (titles []string) {
 	}
 
 	for _, r := range rules {
-		applies := slices.Contains(required, r.name) && slices.Contains(protectionsOfPort[g.Service], r.name)
-		if applies && slices.ContainsFunc(g.nodes, func(n Node) bool { return n.lacks(r.name) }) {
-			titles = append(titles, r.title)
+		applies := slices.Contains(required, r.Name) && slices.Contains(protectionsOfPort[g.Service], r.Name)
+		if applies && slices.ContainsFunc(g.nodes, func(n Node) bool { return n.lacks(r.Name) }) {
+			titles = append(titles, r.Title)
 		}
 	}
 	return titles

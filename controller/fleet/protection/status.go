@@ -35,6 +35,7 @@ type Protection struct {
 	Name     string    `json:"name" example:"logins"`
 	Title    string    `json:"title" example:"logins"`
 	Required bool      `json:"required" doc:"CSM tries it continuously, and pages if it is lost"`
+	Optional bool      `json:"optional,omitempty" doc:"a cluster can be safe without it"`
 	State    string    `json:"state" enum:"on,partly,off,unknown" doc:"on needs a current report of every node"`
 	Nodes    int       `json:"nodes" doc:"nodes that run with it"`
 	Proof    string    `json:"proof,omitempty" example:"refused a session without a login" doc:"absent if the controllers keep it"`
@@ -76,7 +77,7 @@ func (c Cluster) Status() ClusterProtections {
 func (c Cluster) Protections() (out []Protection) {
 	required := c.Required()
 	for i, r := range rules {
-		out = append(out, c.judge(i, slices.Contains(required, r.name)))
+		out = append(out, c.judge(i, slices.Contains(required, r.Name)))
 	}
 	return out
 }
@@ -102,7 +103,7 @@ func (n *Node) findingOn(ruleIndex int) (f finding) {
 		return n.judged[ruleIndex]
 	}
 
-	name := rules[ruleIndex].name
+	name := rules[ruleIndex].Name
 	f.has, f.known = n.has(name)
 	if p := n.proof(name); n.Connected && p.GetResult() != agentv1.ProtectionResult_PROTECTION_RESULT_UNSPECIFIED {
 		f.attempt = p.Time.AsTime()
@@ -111,17 +112,17 @@ func (n *Node) findingOn(ruleIndex int) (f finding) {
 }
 
 func (c Cluster) judge(ruleIndex int, required bool) Protection {
-	r := rules[ruleIndex]
-	p, lacking := Protection{Name: r.name, Title: r.title, Required: required, Proof: r.proof}, 0
+	r := &rules[ruleIndex]
+	p, lacking := Protection{Name: r.Name, Title: r.Title, Required: required, Optional: r.IsOptional, Proof: r.Proof}, 0
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
 		f := n.findingOn(ruleIndex)
-		if r.name == tlschange.JMXClosed { // Jolokia is JMX too
+		if r.Name == tlschange.JMXClosed { // Jolokia is JMX too
 			switch accepted, others := n.openJMXPorts(c.Declared); {
 			case len(others) > 0:
 				f.has, f.known = false, true
 			case len(accepted) > 0:
-				p.Proof = fmt.Sprintf("%s, except on the accepted port %d", r.proof, accepted[0])
+				p.Proof = fmt.Sprintf("%s, except on the accepted port %d", r.Proof, accepted[0])
 			}
 		}
 
@@ -143,7 +144,7 @@ func (c Cluster) judge(ruleIndex int, required bool) Protection {
 		p.State = "on"
 	}
 
-	if required && r.proof != "" && lacking == 0 {
+	if required && r.Proof != "" && lacking == 0 {
 		p.TestTime, p.Untested = c.oldestAttempt(ruleIndex)
 	}
 	return p
@@ -155,7 +156,7 @@ func (c Cluster) oldestAttempt(ruleIndex int) (oldest time.Time, untested string
 		n := &c.Nodes[i]
 		t := n.findingOn(ruleIndex).attempt
 		if t.IsZero() || t.Before(tooOld) {
-			return time.Time{}, n.id() + ": " + n.whyUntested(rules[ruleIndex].name, c.Now)
+			return time.Time{}, n.id() + ": " + n.whyUntested(rules[ruleIndex].Name, c.Now)
 		}
 		if oldest.IsZero() || t.Before(oldest) {
 			oldest = t
@@ -171,7 +172,9 @@ func (n Node) owesProofs(required []string, request uint64) bool {
 		return false
 	}
 
-	isMissing := func(r rule) bool { return r.proof != "" && slices.Contains(required, r.name) && n.proof(r.name) == nil }
+	isMissing := func(r tlschange.Protection) bool {
+		return r.Proof != "" && slices.Contains(required, r.Name) && n.proof(r.Name) == nil
+	}
 	return answer.Prove < request || slices.ContainsFunc(rules, isMissing)
 }
 

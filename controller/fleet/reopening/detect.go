@@ -44,8 +44,7 @@ func Detect(ctx context.Context, q state.Querier, cluster string, now time.Time)
 	losses := c.Losses(earlier)
 
 	for _, name := range union(slices.Collect(maps.Keys(losses)), slices.Collect(maps.Keys(earlier))) {
-		// A classical key exchange lets no stranger in.
-		lost := slices.DeleteFunc(losses[name], func(p string) bool { return p == tlschange.PostQuantum })
+		lost := slices.DeleteFunc(losses[name], letsNoStrangerIn)
 		start, err := earliestStart(ctx, q, name, lost, now)
 		if err != nil {
 			return nil, err
@@ -59,10 +58,15 @@ func Detect(ctx context.Context, q state.Querier, cluster string, now time.Time)
 	return out, nil
 }
 
+func letsNoStrangerIn(name string) bool {
+	p := tlschange.ProtectionNamed(name)
+	return p.Loss != "" && p.Exposure.Rank == 0
+}
+
 // earliestStart returns when Cassandra started, if only a start can lose one of the protections. The controllers may hear of it
 // much later.
 func earliestStart(ctx context.Context, q state.Querier, node string, lost []string, now time.Time) (time.Time, error) {
-	needsRestart := func(name string) bool { return name != tlschange.AuditLogOn && name != tlschange.NoDefaultPassword }
+	needsRestart := func(name string) bool { return !tlschange.ProtectionNamed(name).IsLive }
 	if !slices.ContainsFunc(lost, needsRestart) {
 		return now, nil
 	}

@@ -20,29 +20,6 @@ var notice = health.Define(health.Kind{Type: "was-reopened", Scope: health.Clust
 	Check: health.CheckSafety, Alerting: health.Never, WaitsFor: "protection:dismiss",
 	Doc: "The cluster ran without a required protection, and no person has dismissed the notice."})
 
-// An exposure says what followed from the loss of any of its protections, and what to do about it.
-type exposure struct {
-	protections  []string
-	risk, advice string
-}
-
-const checkRoles = "check the roles with `csm db export`"
-
-// exposures is sorted worst first. A notice names the first that applies, because it includes the lesser ones.
-var exposures = []exposure{
-	{[]string{protection.PortsClosed}, "anyone who reached the open port could command the node, and through it read its data and keys",
-		"check the host, " + checkRoles + ", change the passwords, and renew the node's certificate"},
-	{[]string{tlschange.JMXClosed}, "anyone who reached JMX could command the node, and through it read its data and keys",
-		"check the host, " + checkRoles + ", change the passwords, and renew the node's certificate"},
-	{[]string{tlschange.LoginsRequired, tlschange.NoDefaultPassword, tlschange.InternodeTLS, tlschange.InternodeCertificates},
-		"anyone who could connect could read and change data, password hashes and roles", checkRoles + ", and change the passwords"},
-	{[]string{tlschange.PermissionsChecked, tlschange.NodesOnly},
-		"each client could read and change data, password hashes and roles", checkRoles + ", and change the passwords"},
-	{[]string{tlschange.ClientTLS}, "passwords and data could cross the network in plaintext", "change the passwords"},
-	{[]string{tlschange.AuditLogOn}, "logins and changes of roles were not recorded", checkRoles},
-	{[]string{tlschange.ClientCertificates}, "a password alone was enough to log in", "check the logins of that time"},
-}
-
 // A span is several ended reopenings of one cluster.
 type span struct {
 	ids, exposed []string
@@ -86,16 +63,23 @@ func (s span) notice(cluster string) health.Condition {
 
 	e := s.worstExposure()
 	return notice.On(cluster, "between %s and %s, %s ran without required protections (%s): %s", formatTime(s.first), formatTime(s.last),
-		names, strings.Join(s.exposed, ", "), e.risk).From(s.first).
-		Fix(e.advice+"; then run {}", "csm protection dismiss "+resource.Last(cluster)+" --reason ...")
+		names, strings.Join(s.exposed, ", "), e.Risk).From(s.first).
+		Fix(e.Advice+"; then run {}", "csm protection dismiss "+resource.Last(cluster)+" --reason ...")
 }
 
-func (s span) worstExposure() exposure {
-	isExposed := func(name string) bool { return slices.Contains(s.exposed, name) }
-	for _, e := range exposures {
-		if slices.ContainsFunc(e.protections, isExposed) {
-			return e
+// worstExposure includes the lesser ones.
+func (s span) worstExposure() tlschange.Exposure {
+	if slices.Contains(s.exposed, protection.PortsClosed) {
+		e := tlschange.ProtectionNamed(tlschange.JMXClosed).Exposure
+		e.Risk = "anyone who reached the open port could command the node, and through it read its data and keys"
+		return e
+	}
+
+	worst := tlschange.Exposure{Risk: "strangers may have reached it", Advice: "check what happened in that time"}
+	for _, name := range s.exposed {
+		if e := tlschange.ProtectionNamed(name).Exposure; e.Rank > worst.Rank {
+			worst = e
 		}
 	}
-	return exposure{risk: "strangers may have reached it", advice: "check what happened in that time"}
+	return worst
 }

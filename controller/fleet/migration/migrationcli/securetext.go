@@ -16,8 +16,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// doorStages are named in the result by what stays open without them.
-var doorStages = []string{tlschange.NodesOnly, "endpoints", tlschange.JMXClosed, tlschange.PostQuantum}
+// isOptional reports whether a cluster counts as secured without a stage. Controllers before release 1.2 do not mark theirs.
+func isOptional(s api.SecureStage) bool {
+	return s.Optional || slices.Contains([]string{"nodes-only", "endpoints", "jmx", "post-quantum"}, s.Name)
+}
 
 // lines collects text for a terminal. Clients choose their own driver names, so each line is cleaned.
 type lines struct{ strings.Builder }
@@ -183,7 +185,7 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 	var skipped []string
 	id, result := resource.Last(x.cluster), x.m.Secure
 	for _, s := range result.Stages {
-		if s.State == "skipped" && !slices.Contains(doorStages, s.Name) {
+		if s.State == "skipped" && !isOptional(s) {
 			skipped = append(skipped, s.Name)
 		}
 	}

@@ -277,7 +277,7 @@ func TestTheShippedPatchesAreFresh(t *testing.T) {
 	for kind, name := range map[string]string{datacenterKind: "cass-operator.yaml", k8ssandraKind: "k8ssandra.yaml"} {
 		m := must(Read([]byte("{kind: " + kind + ", metadata: {name: any}}")))
 		p := m.agentPatch("localhost/csm/csm-agent:dev", agentContainer)
-		merge(p.root, must(m.securedSettings()).root)
+		merge(p.root, must(m.securedSettings(nil)).root)
 		merge(p.root, must(m.ManagementAPI()).root)
 		set(p.root, m.managementAPI+".insecure", null())
 

@@ -113,13 +113,13 @@ func (m *Manifest) checkDatacenters(path string) error {
 	return nil
 }
 
-// Secured returns a copy for a new ring with all protections. A ring that runs without them would split.
-func (m *Manifest) Secured() (*Manifest, error) {
+// Secured returns a copy for a new ring with all protections but these. A ring that runs without them would split.
+func (m *Manifest) Secured(without ...string) (*Manifest, error) {
 	if err := m.checkNew(); err != nil {
 		return nil, err
 	}
 
-	settings, err := m.securedSettings()
+	settings, err := m.securedSettings(without)
 	if err != nil {
 		return nil, err
 	}
@@ -160,22 +160,18 @@ func (m *Manifest) runsBefore(r release.Release) bool {
 }
 
 // securedSettings returns the patch with what securing gives a host.
-func (m *Manifest) securedSettings() (Patch, error) {
-	plain := tlschange.Settings{Authenticator: tlschange.NoLogins, Access: tlschange.Access{Authorizer: tlschange.NoPermissions},
-		Internode: tlschange.Internode{Mode: "none", ClientAuth: "false"}, Client: tlschange.Client{ClientAuth: "false"}}
-
-	secured := plain.After(tlschange.Require, false)
-	secured.Internode.Peers, secured.Access.AuditLog = tlschange.OnlyPeerCA, true
-	if !m.hasOwnClass("authenticator") {
-		secured.Authenticator = tlschange.Passwords
+func (m *Manifest) securedSettings(without []string) (Patch, error) {
+	for _, o := range tlschange.Options {
+		if o.IsClass && m.hasOwnClass(o.Key) {
+			without = append(without, o.Protection)
+		}
 	}
-	if !m.hasOwnClass("authorizer") {
-		secured.Access.Authorizer = tlschange.Permissions
+	if m.runsBefore(podconfig.FirstHybridRelease) {
+		without = append(without, tlschange.PostQuantum)
 	}
 
-	secured.JVM = tlschange.JVM{GuardJMX: true, PostQuantum: !m.runsBefore(podconfig.FirstHybridRelease)}
-
-	changes := append(tlschange.Changes(plain, secured, tlschange.Paths{StoreFolder: storeFolder}), tlschange.DailyAuditFiles)
+	changes := tlschange.Changes(tlschange.Shipped(), tlschange.Secured(without...), tlschange.Paths{StoreFolder: storeFolder})
+	changes = append(changes, tlschange.DailyAuditFiles)
 	return m.Settings(slices.DeleteFunc(changes, m.hasOwnAuditOption))
 }
 

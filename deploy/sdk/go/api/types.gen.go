@@ -3018,6 +3018,7 @@ type ProposedStep struct {
 type Protection struct {
 	Name     string    `json:"name"`
 	Nodes    int64     `json:"nodes"`             // nodes that run with it
+	Optional bool      `json:"optional,omitzero"` // a cluster can be safe without it
 	Proof    string    `json:"proof,omitzero"`    // absent if the controllers keep it
 	Required bool      `json:"required"`          // CSM tries it continuously, and pages if it is lost
 	State    string    `json:"state"`             // on needs a current report of every node (known values: on, partly, off, unknown)
@@ -4055,6 +4056,8 @@ type SecureClient struct {
 }
 
 type SecurePlan struct {
+	CanAdd    []string         `json:"canAdd,omitzero"`    // the stages that add takes
+	CanSkip   []string         `json:"canSkip,omitzero"`   // the stages that skip takes
 	Clients   []SecureClient   `json:"clients"`            // seen in the last 30 days
 	HostNames []AddedHostNames `json:"hostNames,omitzero"` // add these to the names of the nodes before the start
 	Notes     []string         `json:"notes,omitzero"`     // side effects that need no decision
@@ -4084,10 +4087,11 @@ type SecureProof struct {
 }
 
 type SecureStage struct {
-	Back  string `json:"back"` // how to undo it
-	Name  string `json:"name"`
-	State string `json:"state"` // (known values: pending, done, skipped)
-	Title string `json:"title"`
+	Back     string `json:"back"` // how to undo it
+	Name     string `json:"name"`
+	Optional bool   `json:"optional,omitzero"` // a cluster counts as secured without it
+	State    string `json:"state"`             // (known values: pending, done, skipped)
+	Title    string `json:"title"`
 }
 
 type SecureStart struct {

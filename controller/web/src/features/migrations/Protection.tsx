@@ -15,12 +15,9 @@ import { Secure, StartMigration } from './StartMigration'
 const worstFirst = ['bad', 'warn', 'idle', 'ok'] as const
 const icons = { bad: CircleX, warn: CircleMinus, idle: CircleHelp, ok: CircleCheck }
 
-// A cluster can be safe without these, unless it requires them.
-const optional = ['client-certificates', 'audit-log', 'nodes-only', 'post-quantum']
-
-function judge({ name, state, nodes, required, testTime }: Schemas['Protection'], total: number) {
+function judge({ state, nodes, required, optional, testTime }: Schemas['Protection'], total: number) {
   const some = `on for ${nodes} of ${total} nodes`
-  const failed = required || !optional.includes(name) ? 'bad' : 'warn'
+  const failed = required || !optional ? 'bad' : 'warn'
   if (state === 'off') return { tone: failed, text: required ? 'Lost' : 'Off' } as const
   if (state === 'partly') return { tone: failed, text: `${required ? 'Lost' : 'Partly'}: ${some}` } as const
   if (state !== 'on') return { tone: 'idle', text: nodes > 0 ? `Unknown; ${some}` : 'Unknown' } as const

@@ -33,6 +33,16 @@ const paceField: Field = {
   },
 }
 
+/** The plan without any choice. It has the defaults, and the names of the stages. */
+function useDefaultPlan(cluster: string) {
+  const { data } = useQuery({
+    queryKey: ['default plan', cluster],
+    queryFn: () => call(api.planSecureMigration, cluster, { body: {} }),
+    gcTime: 0,
+  })
+  return data?.secure
+}
+
 /** While it is empty, it shows the time that the controller chooses for this cluster. */
 function WatchInput({
   cluster,
@@ -43,16 +53,12 @@ function WatchInput({
   value: string
   onChange: (text: string) => void
 }) {
-  const { data } = useQuery({
-    queryKey: ['quiet', cluster],
-    queryFn: () => call(api.planSecureMigration, cluster, { body: {} }),
-    gcTime: 0,
-  })
+  const plan = useDefaultPlan(cluster)
   return (
     <TextInput
       {...watching}
       data-autofocus
-      placeholder={data?.secure?.quiet.replace('h0m0s', 'h')}
+      placeholder={plan?.quiet.replace('h0m0s', 'h')}
       value={value}
       onChange={({ target }) => onChange(target.value)}
     />
@@ -125,10 +131,9 @@ export function StartMigration({
   )
 }
 
-const doors = ['nodes-only', 'endpoints', 'jmx', 'post-quantum', 'local-logins']
-const optionalStages = ['replication', 'superuser', 'logins', 'permissions', 'audit', 'retire', ...doors]
-
 export function Secure({ cluster, primary }: { cluster: string; primary?: boolean }) {
+  const useSkippable = () => useDefaultPlan(cluster)?.canSkip ?? []
+  const useAddable = () => useDefaultPlan(cluster)?.canAdd ?? []
   const request = (values: Values) => ({
     ...timingOf(values),
     skip: splitList(values.skip),
@@ -148,8 +153,8 @@ export function Secure({ cluster, primary }: { cluster: string; primary?: boolea
         { key: 'quiet', ...watching, input: (value, onChange) => <WatchInput {...{ cluster, value, onChange }} /> },
         paceField,
         windowsField,
-        { key: 'skip', label: 'Leave out these stages', type: 'list', pick: optionalStages, placeholder: 'None' },
-        { key: 'add', label: 'Add these, even if they cost restarts', type: 'list', pick: doors, placeholder: 'None' },
+        { key: 'skip', label: 'Leave out these stages', type: 'list', pick: useSkippable, placeholder: 'None' },
+        { key: 'add', label: 'Add these, even if they cost restarts', type: 'list', pick: useAddable, placeholder: 'None' },
         reasonField,
       ]}
       plan={(values) => call(api.planSecureMigration, cluster, { body: request(values) })}

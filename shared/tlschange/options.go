@@ -1,0 +1,111 @@
+package tlschange
+
+import (
+	"github.com/cassandra-security-manager/csm/internal/authreads"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+// An Option is a key at the top level of cassandra.yaml whose value is one word, and that a migration may change.
+type Option struct {
+	Key string
+	// Unset is the value of a file that lacks the key. Unless Unset is empty itself, an empty value is unknown.
+	Unset string
+	// IsClass is false for a constant, which Cassandra reads in any case.
+	IsClass bool
+	// Protection is the one with which the key comes back, when an agent repairs the file.
+	Protection string
+	// Since is the schema number that has added the option to running migrations, or 0. Earlier programs know nothing of it.
+	Since int
+
+	// written has the values between which CSM changes the key, as YAML. An empty one removes the line.
+	written map[string]string
+	field   func(*Settings) *string
+	wire    func(*agentv1.TLSSettings) *string
+}
+
+// Options are in the order of their changes, which the hash of a plan covers.
+var Options = []Option{{
+	Key: "authenticator", IsClass: true, Protection: LoginsRequired,
+	written: map[string]string{"": "", NoLogins: NoLogins, Passwords: Passwords,
+		Certificates: "{class_name: org.apache.cassandra.auth." + Certificates +
+			", parameters: {validator_class_name: org.apache.cassandra.auth.SpiffeCertificateValidator}}"},
+	field: func(s *Settings) *string { return &s.Authenticator },
+	wire:  func(p *agentv1.TLSSettings) *string { return &p.Authenticator },
+}, {
+	Key: authreads.Key, Unset: authreads.Default, Protection: LoginsRequired, Since: 9960,
+	written: map[string]string{authreads.Default: "", authreads.OneReplica: authreads.OneReplica},
+	field:   func(s *Settings) *string { return &s.AuthReads },
+	wire:    func(p *agentv1.TLSSettings) *string { return &p.AuthReads },
+}, {
+	Key: "authorizer", Unset: NoPermissions, IsClass: true, Protection: PermissionsChecked,
+	written: map[string]string{NoPermissions: NoPermissions, Permissions: Permissions},
+	field:   func(s *Settings) *string { return &s.Access.Authorizer },
+	wire:    func(p *agentv1.TLSSettings) *string { return &p.Authorizer },
+}}
+
+// Shipped returns the settings of Apache's cassandra.yaml.
+func Shipped() Settings {
+	s := Settings{Internode: Internode{Mode: "none", ClientAuth: "false"}, Client: Client{ClientAuth: "false"}}
+	for _, o := range Options {
+		o.Set(&s, o.Unset)
+	}
+
+	s.Authenticator = NoLogins // the file names it
+	return s
+}
+
+// Set gives the option a value in s.
+func (o Option) Set(s *Settings, value string) { *o.field(s) = value }
+
+// Hide makes the option unknown in a report, which may be nil.
+func (o Option) Hide(p *agentv1.TLSSettings) {
+	if p != nil {
+		*o.wire(p) = ""
+	}
+}
+
+// differs is false if either value is unknown.
+func (o Option) differs(a, b *Settings) bool {
+	from, to := *o.field(a), *o.field(b)
+	if o.Unset != "" && (from == "" || to == "") {
+		return false
+	}
+	return from != to
+}
+
+// mayChange leaves alone any value that the operator has chosen.
+func (o Option) mayChange(from, to *Settings) bool {
+	_, knowsFrom := o.written[*o.field(from)]
+	_, knowsTo := o.written[*o.field(to)]
+	return !o.differs(from, to) || knowsFrom && knowsTo
+}
+
+// yaml returns the option's value in s for cassandra.yaml. It is empty for an authenticator of the operator's, whose parameters
+// CSM does not know.
+func (o Option) yaml(s *Settings) string {
+	value := *o.field(s)
+	if text, isOurs := o.written[value]; isOurs || o.Unset == "" {
+		return text
+	}
+	return value
+}
+
+// WithoutAddedOptions returns the settings as a program sees them that knows no option with a Since.
+func (s Settings) WithoutAddedOptions() Settings {
+	for _, o := range Options {
+		if o.Since != 0 {
+			o.Set(&s, "")
+		}
+	}
+	return s
+}
+
+// WithAddedOptions completes settings that such a program has saved, with the values of other.
+func (s Settings) WithAddedOptions(other Settings) Settings {
+	for _, o := range Options {
+		if o.Since != 0 && *o.field(&s) == "" {
+			o.Set(&s, *o.field(&other))
+		}
+	}
+	return s
+}
