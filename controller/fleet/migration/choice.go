@@ -43,13 +43,19 @@ func checkSkipped(names []string) error {
 }
 
 func (m Migrations) checkAdded(s Spec) error {
+	addable := stageNames((*stage).canBeAdded)
 	for _, name := range s.Add {
-		if !isOptionalStage(name) || slices.Contains(s.Skip, name) {
+		if !slices.Contains(addable, name) || slices.Contains(s.Skip, name) {
 			return fault.New(fault.Invalid, "bad-stage", "%.40q cannot be added", name).
-				Do("use one of %s, and do not skip it", strings.Join(stageNames((*stage).isOptional), ", "))
+				Do("use one of %s, and do not skip it", strings.Join(addable, ", "))
 		}
 	}
 
+	for i := range stages {
+		if x := &stages[i]; x.partOf != "" && s.names(x) && !m.Store.InForce(state.Release12) {
+			return state.NotUpgraded("the controllers cannot choose about %s yet", x.name)
+		}
+	}
 	if len(s.Add) > 0 && (s.Goal != Secure || !m.Store.InForce(authority.SchemaPeers)) {
 		return state.NotUpgraded("the controllers cannot add %s yet", s.Add[0])
 	}
@@ -87,10 +93,10 @@ func (d *draft) chooseStages() {
 
 	for i := range stages {
 		switch x := &stages[i]; {
-		case x.isOptional():
-		case d.allShow(x, 0), slices.Contains(d.Spec.Seen, x.name):
+		case x.isOptional(), d.goesWithItsWhole(x):
+		case d.hasWithParts(x), slices.Contains(d.Spec.Seen, x.name):
 			s.Had = append(s.Had, x.name)
-		case slices.Contains(d.Spec.Skip, x.name), slices.ContainsFunc(x.needs, s.skips):
+		case slices.Contains(d.Spec.Skip, x.name), slices.ContainsFunc(x.needs, s.skips), d.doesWithout(x):
 			s.Skipped = append(s.Skipped, x.name)
 		}
 	}
@@ -101,15 +107,51 @@ func (d *draft) chooseStages() {
 	s.RetiresAgain = d.requires(tlschange.NoDefaultPassword) && s.runs(StageRetire) && slices.ContainsFunc(d.history, hasRetired)
 }
 
+func (s Spec) names(x *stage) bool {
+	return slices.Contains(s.Skip, x.name) || slices.Contains(s.Add, x.name)
+}
+
+// goesWithItsWhole reports whether x is a part about which the operator has made no choice.
+func (d *draft) goesWithItsWhole(x *stage) bool {
+	return x.partOf != "" && !d.Spec.names(x) && !d.doesWithout(x)
+}
+
+// doesWithout reports whether the operator has chosen earlier to do without a part: the cluster lacks it, and keeps all that it needs.
+func (d *draft) doesWithout(x *stage) bool {
+	if x.partOf == "" || !d.asksRing {
+		return false
+	}
+	if slices.Contains(d.Spec.Add, x.name) {
+		return false
+	}
+
+	p := tlschange.ProtectionNamed(x.name)
+	return d.requires(p.Needs) && !d.requires(p.Name) && !d.allShow(x, 0)
+}
+
+// hasWithParts reports whether the ring shows a stage, and the parts that go with it.
+func (d *draft) hasWithParts(x *stage) bool {
+	for i := range stages {
+		if part := &stages[i]; part.partOf == x.name && d.goesWithItsWhole(part) && !d.allShow(part, 0) {
+			return false
+		}
+	}
+	return d.allShow(x, 0)
+}
+
 // chooseOptionalStages sets d.chosen. The run must be resolved without any.
 func (d *draft) chooseOptionalStages() error {
 	for i := range stages {
 		x := &stages[i]
+		isAdded := slices.Contains(d.Spec.Add, x.name)
+		if isAdded && d.Secure.skips(x.name) {
+			return fault.New(fault.Refused, "migration-blocked", "CSM cannot add %s", x.name).Do("%s", d.obstacleOf(x))
+		}
 		if !x.isOptional() {
 			continue
 		}
 
-		isAdded, obstacle := slices.Contains(d.Spec.Add, x.name), d.obstacleOf(x)
+		obstacle := d.obstacleOf(x)
 		isUseless := x.concerns != nil && !slices.ContainsFunc(d.members, func(m *member) bool { return x.concerns(d.run, d.facts, m) != 0 })
 		// The line for the hybrid group can be there without any effect.
 		has := x.shownBy != nil && d.allShow(x, 0) && (x.name != tlschange.PostQuantum || obstacle == "" || !d.cluster.HasLost(x.name))

@@ -24,6 +24,8 @@ const (
 type clientImpact struct {
 	plaintext bool
 	tls       string
+	// certificate means that each client on TLS must then show one.
+	certificate bool
 }
 
 // impactOnClients returns what it does to clients if these members go from one level to another.
@@ -34,14 +36,16 @@ func (r *run) impactOnClients(members []*member, from, to int) (c clientImpact) 
 
 	for _, m := range members {
 		a, b := r.settingsAt(m, from), r.settingsAt(m, to)
-		c.plaintext = c.plaintext || a.Client.AcceptsPlaintext() && !b.Client.AcceptsPlaintext()
+		if a.Client.AcceptsPlaintext() && !b.Client.AcceptsPlaintext() {
+			c.plaintext, c.certificate = true, c.certificate || b.Client.ClientAuth == "true"
+		}
 
 		switch {
 		case !a.Client.AcceptsTLS():
 		case !b.Client.AcceptsTLS():
 			c.tls = "move it back to plaintext"
 		case a.Client.ClientAuth != "true" && b.Client.ClientAuth == "true":
-			c.tls = "Cassandra does not show whether it has a client certificate; give it one"
+			c.tls, c.certificate = "Cassandra does not show whether it has a client certificate; give it one", true
 		case r.Secure != nil: // a canary shows which clients can log in
 		case a.Authenticator != b.Authenticator && b.Authenticator == tlschange.Certificates:
 			c.tls = "its certificate will be its login; map its identity with ADD IDENTITY"
@@ -75,14 +79,33 @@ func (s step) refusedClients() (out []Reason) {
 		return nil
 	}
 
+	toTLS := "move it to TLS, or close it"
+	if s.impact.certificate {
+		toTLS = "move it to TLS with a certificate, or close it"
+	}
+
 	for _, c := range s.recentClients(s.clients(), s.consent()) {
 		if c.TLS == "" && s.impact.plaintext {
-			out = append(out, clientReason(c, "plaintext-client", "connects in plaintext", "move it to TLS with a certificate, or close it"))
+			out = append(out, clientReason(c, "plaintext-client", "connects in plaintext", toTLS+s.offerNoCertificates()))
 		} else if c.TLS != "" && s.impact.tls != "" {
-			out = append(out, clientReason(c, "tls-client", "connects with TLS", s.impact.tls))
+			out = append(out, clientReason(c, "tls-client", "connects with TLS", s.impact.tls+s.offerNoCertificates()))
 		}
 	}
 	return out
+}
+
+// offerNoCertificates names the other goal. Within a pass, an abort would leave edited files behind.
+func (s step) offerNoCertificates() string {
+	if s.Secure == nil || s.Back {
+		return ""
+	}
+	if s.at != beforePass || !s.impact.certificate {
+		return ""
+	}
+
+	cluster := resource.Last(s.Spec.Cluster)
+	again := "`csm cluster secure " + cluster + " --skip " + strings.Join(append(slices.Clone(s.Spec.Skip), StageClientCertificates), ",") + "`"
+	return ". If it cannot show a certificate, run `csm migration abort --reason ...`, and then " + again + " with your other flags"
 }
 
 // jmxUsers holds the last pass for remote users of JMX. --add jmx is the consent to cut them off.

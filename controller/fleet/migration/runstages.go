@@ -10,7 +10,7 @@ import (
 func (x *stage) isOptional() bool { return x.obstacle != nil }
 
 // canBeAdded reports whether --add takes the stage.
-func (x *stage) canBeAdded() bool { return x.isOptional() }
+func (x *stage) canBeAdded() bool { return x.isOptional() || x.partOf != "" }
 
 func (x *stage) wayBack() string { return cmp.Or(x.back, "`csm migration rollback`") }
 
@@ -29,12 +29,12 @@ func (r *run) has(x *stage) bool {
 	if x.isOptional() {
 		return slices.Contains(r.Spec.Doors, x.name)
 	}
-	return r.Secure != nil && !r.Secure.skips(x.name)
+	return r.Secure != nil && !r.Secure.skips(x.name) && !r.Secure.skips(x.partOf)
 }
 
 // adds reports whether the ring lacked that result at the start.
 func (r *run) adds(x *stage) bool {
-	if x.isOptional() {
+	if x.canBeAdded() {
 		return r.has(x) && !r.allShow(x, 0)
 	}
 	return r.has(x) && r.Secure.runs(x.name)
@@ -70,7 +70,9 @@ func (r *run) roleStages() []string {
 // promised returns the protections that the cluster has at the end of a run with the goal Secure.
 func (r *run) promised() (names []string) {
 	for i := range stages {
-		if x := &stages[i]; r.has(x) && !slices.Contains(r.Spec.Skip, x.name) {
+		x := &stages[i]
+		isLeftOut := slices.Contains(r.Spec.Skip, x.name) || slices.Contains(r.Spec.Skip, x.partOf)
+		if r.has(x) && !isLeftOut {
 			names = append(names, x.protections...)
 		}
 	}
@@ -80,7 +82,7 @@ func (r *run) promised() (names []string) {
 // enforcedStages returns the stages that the last pass is named after. The optional ones count only if there is no other.
 func (r *run) enforcedStages() []string {
 	isEnforced := func(x *stage) bool { return x.set != nil && x.name != StageCertificates && r.adds(x) }
-	if names := stageNames(func(x *stage) bool { return isEnforced(x) && !x.isOptional() }); len(names) > 0 {
+	if names := stageNames(func(x *stage) bool { return isEnforced(x) && !x.canBeAdded() }); len(names) > 0 {
 		return names
 	}
 	return stageNames(isEnforced)

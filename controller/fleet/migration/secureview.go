@@ -163,7 +163,11 @@ func (d *draft) addsNothingTo(earlier *run) bool {
 func (r *run) needsOf(c ring.Client, impact clientImpact) []string {
 	needs := []string{}
 	if c.TLS == "" && impact.plaintext || c.TLS != "" && impact.tls != "" {
-		needs = append(needs, "use TLS with a client certificate")
+		need := "use TLS"
+		if impact.certificate {
+			need += " with a client certificate"
+		}
+		needs = append(needs, need)
 	}
 	if r.Secure.runs(StageLogins) && !canary.IsLoggedIn(c) {
 		needs = append(needs, "log in with a role and a password")

@@ -1,6 +1,8 @@
 package migration
 
 import (
+	"strings"
+
 	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -17,6 +19,8 @@ const (
 	StageRetire       = "retire"
 	StageEndpoints    = "endpoints"
 	StageLocalLogins  = "local-logins"
+
+	StageClientCertificates = tlschange.ClientCertificates
 )
 
 type settings = tlschange.Settings
@@ -28,6 +32,8 @@ type stage struct {
 	back string
 	// needs are the earlier stages without which this one is left out.
 	needs []string
+	// partOf is the stage that included this one in an earlier release. A run stores the part only if the operator has chosen about it.
+	partOf string
 
 	// obstacle makes the stage optional: a run has it only in Spec.Doors. It says why the ring cannot have the stage, or returns "".
 	obstacle func(*draft) string
@@ -58,7 +64,7 @@ func init() {
 	stages = []stage{{
 		name:    StageCertificates,
 		title:   "accept TLS with certificates that CSM renews",
-		set:     func(_ *run, s settings, level int) settings { return s.After(min(level, tlschange.Accept), false) },
+		set:     func(r *run, s settings, level int) settings { return r.after(s, min(level, tlschange.Accept)) },
 		shownBy: func(s settings) bool { return s == s.After(tlschange.Accept, false) },
 		warn:    (*draft).warnOfCertificates,
 	}, {
@@ -76,13 +82,22 @@ func init() {
 		writesRoles: true,
 	}, {
 		name:        StageEncryption,
-		title:       "require mutual TLS from nodes and clients",
+		title:       "require mutual TLS between nodes, and TLS from clients",
 		needs:       []string{StageCertificates},
 		set:         (*run).withEncryption,
-		shownBy:     func(s settings) bool { return s == s.After(tlschange.Require, false) },
-		protections: []string{tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.ClientTLS, tlschange.ClientCertificates},
-		attempts:    []string{tlschange.TryPlaintext, tlschange.TryNoCertificate},
-		warn:        (*draft).warnOfLoaders,
+		shownBy:     isEncrypted,
+		protections: []string{tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.ClientTLS},
+		attempts:    []string{tlschange.TryPlaintext},
+		warn:        (*draft).warnOfEncryption,
+	}, {
+		name:        StageClientCertificates,
+		title:       "require a certificate from each client",
+		needs:       []string{StageEncryption},
+		partOf:      StageEncryption,
+		set:         inLastPass(func(s *settings) { s.Client.ClientAuth = "true" }),
+		shownBy:     func(s settings) bool { return !s.Client.AcceptsPlaintext() && s.Client.ClientAuth == "true" },
+		protections: []string{tlschange.ClientCertificates},
+		attempts:    []string{tlschange.TryNoCertificate},
 	}, {
 		name:        StageLogins,
 		title:       "require logins, and give CSM and its agents their own",
@@ -199,7 +214,35 @@ func (r *run) withEncryption(s settings, level int) settings {
 	if r.Secure.Alone && level == tlschange.Encrypt {
 		return s
 	}
-	return s.After(level, false)
+	return r.after(s, level)
+}
+
+// after is Settings.After, unless the run leaves out client certificates. A port that still accepts plaintext then stops asking for
+// them: that has kept nobody out, and would keep a client without one from moving to TLS.
+func (r *run) after(s settings, level int) settings {
+	next := s.After(level, false)
+	if level == 0 || !r.Secure.skips(StageClientCertificates) {
+		return next
+	}
+
+	next.Client.ClientAuth = s.Client.ClientAuth
+	if s.Client.AcceptsPlaintext() && !strings.HasPrefix(s.Authenticator, "MutualTls") {
+		next.Client.ClientAuth = "false"
+	}
+	return next
+}
+
+func isEncrypted(s settings) bool {
+	final := s.After(tlschange.Require, false)
+	final.Client.ClientAuth = s.Client.ClientAuth
+	return s == final
+}
+
+func (d *draft) warnOfEncryption(a *advice) {
+	if d.Secure.skips(StageClientCertificates) && d.Secure.skips(StageLogins) {
+		a.warn("without logins and without client certificates, anyone who reaches the CQL port can read and change all data")
+	}
+	d.warnOfLoaders(a)
 }
 
 // hasFinalStores is true from the first pass on, unless links already depend on the nodes' certificates.

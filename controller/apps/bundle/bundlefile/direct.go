@@ -9,6 +9,11 @@ import (
 // The files here are for connections that go straight to the nodes. Their paths are relative to the unpacked folder.
 
 func (c Contents) cqlshrc() []byte {
+	var own string
+	if len(c.Chain) > 0 {
+		own = "usercert = cert\nuserkey = key\n"
+	}
+
 	out := fmt.Appendf(nil, `[connection]
 hostname = %s
 port = %s
@@ -16,13 +21,11 @@ ssl = true
 
 [ssl]
 certfile = ca.crt
-usercert = cert
-userkey = key
-validate = true
+%svalidate = true
 
 [authentication]
 credentials = credentials
-`, c.Nodes[0].Host, c.Nodes[0].Port)
+`, c.Nodes[0].Host, c.Nodes[0].Port, own)
 	if c.Keyspace != "" {
 		out = fmt.Appendf(out, "keyspace = \"%s\"\n", c.Keyspace)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectioncli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -51,6 +52,12 @@ func (x cqlsh) withSavedPassword() error {
 		return err
 	}
 
+	contents := bundlefile.Contents{CreateTime: x.Now(), Anchors: anchors, Nodes: []bundlefile.Address{node},
+		Username: login.Role, Password: login.Password}
+	if protectioncli.HasTLSWithoutCertificates(x.Session, x.cluster) {
+		return x.runWithoutCertificate(contents)
+	}
+
 	key, issued, err := issueForShell(x.Session, cluster.Authority)
 	if err != nil || x.DryRun {
 		return err
@@ -59,11 +66,25 @@ func (x cqlsh) withSavedPassword() error {
 	defer signal.Stop(signals)
 	defer revokeAfterShell(x.Session, issued.Name)
 
-	archive, err := pack(bundlefile.Contents{CreateTime: x.Now(), Anchors: anchors, Nodes: []bundlefile.Address{node},
-		Username: login.Role, Password: login.Password}, issued.Chain, key)
+	archive, err := pack(contents, issued.Chain, key)
 	if err != nil {
 		return fmt.Errorf("make the files of cqlsh: %w", err)
 	}
+	return runCqlsh(x.Session, x.program, x.args, archive, signals)
+}
+
+func (x cqlsh) runWithoutCertificate(contents bundlefile.Contents) error {
+	if x.DryRun {
+		return nil
+	}
+
+	archive, err := bundlefile.Encode(contents)
+	if err != nil {
+		return fmt.Errorf("make the files of cqlsh: %w", err)
+	}
+
+	signals := catchSignals()
+	defer signal.Stop(signals)
 	return runCqlsh(x.Session, x.program, x.args, archive, signals)
 }
 

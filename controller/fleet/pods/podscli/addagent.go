@@ -9,12 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/manifest"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectioncli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // AddAgent is the verb add-agent of the noun cluster.
@@ -59,7 +61,7 @@ func AddAgent(a *cli.App) *cobra.Command {
 		}
 
 		if isNew {
-			if m, err = m.Secured(); err != nil {
+			if m, err = m.Secured(leftOut(s, cluster)...); err != nil {
 				return err
 			}
 		}
@@ -75,6 +77,14 @@ func AddAgent(a *cli.App) *cobra.Command {
 		warnOfJoins(s, cluster, m)
 		return printManifest(s, m)
 	})
+}
+
+// leftOut keeps a new data centre from refusing the clients that the rest of its cluster serves.
+func leftOut(s *cli.Session, cluster string) []string {
+	if protectioncli.HasTLSWithoutCertificates(s, cluster) {
+		return []string{tlschange.ClientCertificates}
+	}
+	return nil
 }
 
 // warnOfJoins names the data centres whose pods could not join. Those of a new ring would never start.

@@ -121,15 +121,25 @@ export function MigrationProgress({ migration }: { migration: Migration }) {
   )
 }
 
+/** It takes the state of the stage client-certificates, which only a securing run has. */
+function plaintextRemedy(certificates?: string) {
+  if (certificates === 'skipped') return 'move each to TLS, or choose “Allow clients”'
+
+  const remedy = 'move each to TLS with a certificate, or choose “Allow clients”'
+  if (certificates !== 'pending') return remedy
+  return `${remedy}. If one cannot show a certificate, abort, and secure again without the stage client-certificates`
+}
+
 /** What the migration waits for. Plaintext clients have a table, so they share one finding. */
-function findingsOf({ awaits, quietSeconds, creator }: Migration): Finding[] {
+function findingsOf({ awaits, quietSeconds, creator, secure }: Migration): Finding[] {
+  const certificates = secure?.stages?.find(({ name }) => name === 'client-certificates')?.state
   const clients = (awaits ?? []).filter(({ code }) => code === 'plaintext-client').length
   return (awaits ?? []).map(({ code, message, remedy, until }) => {
     if (code === 'plaintext-client') {
       return {
         severity: 'warning',
         message: `the next pass would cut off ${count(clients, 'plaintext client')}`,
-        remedy: 'move each to TLS with a certificate, or choose “Allow clients”',
+        remedy: plaintextRemedy(certificates),
       }
     }
     if (code === 'passwords-needed')
