@@ -68,6 +68,7 @@ full)
   [ -x /usr/sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs
   ;&
 e2e)
+  need nft nftables
   need spin spin
   need ip iproute2
   need npm npm

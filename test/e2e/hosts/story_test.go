@@ -31,7 +31,7 @@ func tell(t *testing.T, kind hosts.Kind, want expected) {
 	}
 	s.check("the join")
 
-	if kind.CompanyTLS {
+	if kind.HasTLS() {
 		s.adopt()
 		s.check("the adoption")
 	}
@@ -68,12 +68,7 @@ func (s *story) createSchema() {
 	}
 	statements := []string{`CREATE KEYSPACE IF NOT EXISTS shop WITH replication = ` + replication}
 
-	if s.cluster.CompanyTLS {
-		company, err := os.ReadFile(s.cluster.CompanyCA())
-		s.must(err)
-		s.tls = &tls.Config{RootCAs: x509.NewCertPool()}
-		s.tls.RootCAs.AppendCertsFromPEM(company)
-	}
+	s.trustCompany()
 	if s.cluster.Logins {
 		s.admin, s.passwords = "cassandra", map[string]string{"cassandra": "cassandra", "shop": "theirs"}
 		statements = append(statements,
@@ -96,6 +91,18 @@ func (s *story) createSchema() {
 	s.must(err)
 }
 
+// trustCompany gives the application what it needs for the certificates with which the hosts begin.
+func (s *story) trustCompany() {
+	if s.cluster.ClientTLS == "" {
+		return
+	}
+
+	company, err := os.ReadFile(s.cluster.CompanyCA())
+	s.must(err)
+	s.tls = &tls.Config{RootCAs: x509.NewCertPool()}
+	s.tls.RootCAs.AppendCertsFromPEM(company)
+}
+
 // deploy starts the application, or gives it today's settings.
 func (s *story) deploy() {
 	s.t.Helper()
@@ -112,7 +119,7 @@ func (s *story) deploy() {
 
 func (s *story) examine() {
 	command := "examine " + s.cluster.Hosts[0].CQL() + " --probe-timeout 20s"
-	if s.cluster.CompanyTLS {
+	if s.cluster.ClientTLS != "" {
 		command += " --ca-file " + s.cluster.CompanyCA()
 	}
 	if s.cluster.Logins {
@@ -129,7 +136,7 @@ func (s *story) examine() {
 	for id, want := range map[string]bool{
 		"node-authentication":      !s.cluster.Logins,
 		"node-internode-encrypted": true, // also with TLS, because `optional` is not set
-		"node-client-encrypted":    !s.cluster.CompanyTLS,
+		"node-client-encrypted":    s.cluster.ClientTLS == "",
 	} {
 		got := slices.ContainsFunc(report.Problems, func(p *examine.Problem) bool { return p.ID == id })
 		if got != want {
@@ -198,7 +205,10 @@ func (s *story) useOnly(ca string) {
 }
 
 func (s *story) adopt() {
-	s.trust("root")
+	if s.tls != nil {
+		s.trust("root")
+	}
+
 	const command = "cluster adopt shop --bake 0s"
 	words := strings.Fields(command + " --reason test --timeout 15m --plan " + s.planOf(command+" --dry-run"))
 
@@ -394,7 +404,7 @@ func (s *story) goBack() {
 	s.run("migration rollback --reason test --yes")
 	s.isSecured = false
 
-	if !s.cluster.CompanyTLS {
+	if s.cluster.ClientTLS == "" {
 		_, err := s.Until(s.ctx, func(m plainring.Status) bool { return m.Waiting("tls-client") != "" })
 		s.must(err)
 		s.tls = nil

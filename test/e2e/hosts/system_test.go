@@ -34,6 +34,8 @@ type story struct {
 
 	pages <-chan plainring.Page
 	load  *plainring.Load
+	// consistency is ONE unless the ring has three replicas, so that one node of two may be down.
+	consistency gocql.Consistency
 	// tls, admin and passwords are what a client needs at this point of the story.
 	tls       *tls.Config
 	admin     string
@@ -52,7 +54,8 @@ func start(t *testing.T, kind hosts.Kind, want expected) *story {
 	o := plainring.Options{Dir: keptAfterFailure(t)}
 	o.Say = func(text string) { t.Logf("%4.0f s %s", time.Since(began).Seconds(), text) }
 
-	s := &story{System: &plainring.System{Options: o}, t: t, ctx: ctx, want: want, shipped: map[*hosts.Host]map[string]file{}}
+	s := &story{System: &plainring.System{Options: o}, t: t, ctx: ctx, want: want, consistency: gocql.One,
+		shipped: map[*hosts.Host]map[string]file{}}
 	t.Cleanup(s.Close)
 	s.must(hosts.WithDownloads(func() error {
 		s.Bin = programs.Dir(t)
@@ -150,8 +153,8 @@ func (s *story) as(role string) *gocql.ClusterConfig {
 
 	c.Port = s.cluster.Ports.CQL
 	c.Authenticator = gocql.PasswordAuthenticator{Username: role, Password: s.passwords[role]}
-	c.Consistency = gocql.One // so that one node of two may be down
-	c.PageSize = 50           // the limit of the guardrail
+	c.Consistency = s.consistency
+	c.PageSize = 50 // the limit of the guardrail
 	return c
 }
 

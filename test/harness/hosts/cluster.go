@@ -88,7 +88,7 @@ func (c *Cluster) Add(datacenter string) *Host {
 
 func (c *Cluster) create(number, addressNumber int, datacenter string) *Host {
 	c.t.Helper()
-	h := &Host{Kind: c.Kind, layout: c.layout(), Number: number, Datacenter: datacenter, Rack: "rack1", addressNumber: addressNumber}
+	h := &Host{Kind: c.Kind, layout: c.layout(), Number: number, Datacenter: datacenter, Rack: c.RackOf(number), addressNumber: addressNumber}
 
 	var err error
 	dir := filepath.Join(c.dir, fmt.Sprint("db", addressNumber))
@@ -96,7 +96,7 @@ func (c *Cluster) create(number, addressNumber int, datacenter string) *Host {
 	c.must(err)
 	c.t.Cleanup(h.init.Kill)
 
-	c.must(h.connect(c.networks(addressNumber)))
+	c.must(h.plugIn())
 	c.must(c.install(h))
 	return h
 }

@@ -21,7 +21,14 @@ $keytool -certreq -keystore $1.jks -alias $1 -ext SAN=IP:$2 |
   $keytool -importcert -keystore $1.jks -alias $1
 `
 
-// CompanyCA is the path of the CA that signed the first stores of a cluster with CompanyTLS.
+// selfSignedScript takes the same arguments. Each certificate is its own CA.
+const selfSignedScript = `
+keytool="$3 -J-XX:TieredStopAtLevel=1 -noprompt -storetype JKS -storepass cassandra"
+$keytool -genkeypair -keystore $1.jks -alias $1 -keypass cassandra -keyalg RSA -keysize 2048 -dname CN=$1 -validity 365 -ext SAN=IP:$2
+$keytool -exportcert -rfc -keystore $1.jks -alias $1 | tee -a company.pem | $keytool -importcert -keystore truststore.jks -alias $1
+`
+
+// CompanyCA is the path of the certificates by which a client trusts the first stores of a cluster.
 func (c *Cluster) CompanyCA() string { return filepath.Join(c.dir, "company.pem") }
 
 // writeCompanyStores gives stores to the first hosts. A later one gets them from CSM.
@@ -30,11 +37,28 @@ func (c *Cluster) writeCompanyStores(h *Host) error {
 		return os.MkdirAll(h.Path(h.Conf+"/ssl"), 0o755)
 	}
 
-	keytool := filepath.Join(filepath.Dir(c.dist.Java), "keytool")
-	thirdparty.Run(c.t, c.dir, "sh", "-ec", storesScript, "sh", h.Name(), h.Address().String(), keytool)
+	if h.Number == 1 {
+		c.createStores()
+	}
 
 	if err := h.Copy(filepath.Join(c.dir, h.Name()+".jks"), h.Conf+"/ssl/keystore.jks"); err != nil {
 		return err
 	}
+	if c.Links == "" {
+		return nil
+	}
 	return h.Copy(filepath.Join(c.dir, "truststore.jks"), h.Conf+"/ssl/truststore.jks")
+}
+
+// createStores makes those of all hosts at once, because a truststore may hold the certificate of each.
+func (c *Cluster) createStores() {
+	script, keytool := storesScript, filepath.Join(filepath.Dir(c.dist.Java), "keytool")
+	if c.ClientTLS == SelfSigned {
+		script = selfSignedScript
+	}
+
+	for i := range c.Datacenters {
+		h := &Host{Kind: c.Kind, Number: i + 1, addressNumber: i + 1}
+		thirdparty.Run(c.t, c.dir, "sh", "-ec", script, "sh", h.Name(), h.Address().String(), keytool)
+	}
 }

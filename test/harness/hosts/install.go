@@ -59,6 +59,8 @@ type templateData struct {
 	// Java runs Cassandra, and ToolJava nodetool. Each has the options that its version needs.
 	Java, JavaOptions, ToolJava string
 	Seed, Listen, JMXPassword   string
+	// Topology is cassandra-topology.properties.
+	Topology string
 }
 
 func (c *Cluster) install(h *Host) error {
@@ -100,6 +102,11 @@ func (c *Cluster) templateData(h *Host) (templateData, error) {
 		JavaOptions: strings.ReplaceAll(string(options), "-Djava.net.preferIPv4Stack=true\n", ""),
 		Seed:        netip.AddrPortFrom(first.Address(), uint16(c.Ports.Internode)).String(),
 		Listen:      h.Addresses()[0].String(),
+	}
+
+	for i, datacenter := range c.Datacenters {
+		peer := &Host{Kind: c.Kind, addressNumber: i + 1}
+		data.Topology += fmt.Sprintf("%s=%s:%s\n", peer.Address(), datacenter, c.RackOf(i+1))
 	}
 
 	if c.Addressing == Named || c.Addressing == Blank {
@@ -150,7 +157,7 @@ func (c *Cluster) addExtras(h *Host) error {
 		}
 	}
 
-	if c.CompanyTLS {
+	if c.HasTLS() {
 		return c.writeCompanyStores(h)
 	}
 	return nil

@@ -6,7 +6,11 @@
 // The package needs root, and changes nothing outside the namespaces that it makes. It starts nothing of CSM.
 package hosts
 
-import "github.com/cassandra-security-manager/csm/test/harness/ring"
+import (
+	"fmt"
+
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
+)
 
 // A Kind describes the hosts of one cluster.
 type Kind struct {
@@ -16,6 +20,13 @@ type Kind struct {
 	Addressing  Addressing
 	// Ports are Cassandra's defaults if they are zero.
 	Ports Ports
+	// ClosedCQL has a firewall that keeps each node from the CQL ports of the others.
+	ClosedCQL bool
+
+	// OwnRacks gives each node a rack of its own.
+	OwnRacks bool
+	// TopologyFile uses PropertyFileSnitch, and leaves Apache's example in cassandra-rackdc.properties.
+	TopologyFile bool
 
 	// Packaged puts the files where Apache's Debian package does, and gives them to root. Otherwise they are a tarball's, and
 	// belong to the user of Cassandra.
@@ -31,8 +42,11 @@ type Kind struct {
 	Jolokia bool
 	// RemoteJMX opens JMX to other hosts, with a login.
 	RemoteJMX bool
-	// CompanyTLS has TLS on both ports, with JKS stores from another CA. Clients need no certificate.
-	CompanyTLS bool
+	// ClientTLS is empty if clients connect in plaintext. They never need a certificate.
+	ClientTLS Signer
+	// Links is internode_encryption, or empty for none. They use the keystore of ClientTLS, or else one from a CA.
+	// The hosts have a truststore only for them.
+	Links string
 	// Logins has passwords and permissions on.
 	Logins bool
 	// YAML is added to cassandra.yaml.
@@ -53,7 +67,30 @@ const (
 	Blank Addressing = "blank"
 	// TwoNetworks listens on a private address and broadcasts a public one. The CQL port listens on all addresses.
 	TwoNetworks Addressing = "two-networks"
+	// Translated listens on a private address that no other host reaches. A router translates the public one, as in a cloud.
+	Translated Addressing = "translated"
 )
+
+// A Signer has made the JKS keystores with which the hosts begin.
+type Signer string
+
+const (
+	// SelfSigned lets each node sign for itself.
+	SelfSigned Signer = "self-signed"
+	// Company is a CA.
+	Company Signer = "ca"
+)
+
+// HasTLS reports whether the hosts begin with a keystore.
+func (k Kind) HasTLS() bool { return k.ClientTLS != "" || k.Links != "" }
+
+// RackOf returns the rack of a host, by its number.
+func (k Kind) RackOf(number int) string {
+	if k.OwnRacks {
+		return fmt.Sprint("rack", number)
+	}
+	return "rack1"
+}
 
 // Ports are those of a node.
 type Ports struct{ Internode, CQL, JMX int }
@@ -95,7 +132,8 @@ write_consistency_levels_disallowed: [ALL, ANY, EACH_QUORUM]`,
 		Release:     ring.Release{Version: ring.Version},
 		Datacenters: []string{"dc1", "dc1"},
 		Addressing:  IPv6,
-		CompanyTLS:  true,
+		ClientTLS:   Company,
+		Links:       "all",
 	}
 
 	Oldest = Kind{

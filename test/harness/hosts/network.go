@@ -70,7 +70,7 @@ func (k Kind) networks(number int) []netip.Prefix {
 	if k.Addressing == IPv6 {
 		return []netip.Prefix{netip.MustParsePrefix(fmt.Sprintf("fd77::%d/64", number))}
 	}
-	if k.Addressing == TwoNetworks {
+	if k.Addressing == TwoNetworks || k.Addressing == Translated {
 		return []netip.Prefix{private, public}
 	}
 	return []netip.Prefix{private}
@@ -109,17 +109,31 @@ func (k Kind) createNetwork(dir string) (remove func() error, _ error) {
 		return nil, fmt.Errorf("mount %s on /etc/hosts: %w", path, err)
 	}
 
-	return func() error { return errors.Join(syscall.Unmount("/etc/hosts", 0), ip(nil, "link delete br0")) }, nil
+	remove = func() error {
+		return errors.Join(syscall.Unmount("/etc/hosts", 0), ip(nil, "link delete br0"), k.stopTranslating())
+	}
+	return remove, k.translate()
 }
 
-// connect plugs a machine into the bridge.
-func (m *machine) connect(networks []netip.Prefix) error {
-	plug := fmt.Sprintf("v%d", m.init.Pid())
-	err := ip(nil, fmt.Sprintf("link add %s type veth peer name eth0 netns %d", plug, m.init.Pid()), "link set "+plug+" master br0 up")
-	if err != nil {
+// plugIn connects the host to the bridge.
+func (h *Host) plugIn() error {
+	plug, networks := fmt.Sprintf("v%d", h.init.Pid()), h.networks(h.addressNumber)
+	outside := []string{fmt.Sprintf("link add %s type veth peer name eth0 netns %d", plug, h.init.Pid()), "link set " + plug + " master br0 up"}
+	inside := []string{"link set eth0 up", "link set lo up"}
+
+	if h.Addressing == Translated {
+		outside = append(outside, "link set "+plug+" type bridge_slave isolated on")
+		inside = append(inside, fmt.Sprintf("route add %s via %s", networks[1].Masked(), h.Outside()))
+		networks = networks[:1]
+	}
+
+	if err := ip(nil, outside...); err != nil {
 		return err
 	}
-	return ip(m.enter(), append(addressCommands("eth0", networks), "link set eth0 up", "link set lo up")...)
+	if err := ip(h.enter(), append(addressCommands("eth0", networks), inside...)...); err != nil {
+		return err
+	}
+	return h.closeCQL()
 }
 
 func addressCommands(device string, networks []netip.Prefix) (commands []string) {
@@ -135,12 +149,16 @@ func addressCommands(device string, networks []netip.Prefix) (commands []string)
 
 // ip runs commands of iproute2, after the words of enter.
 func ip(enter []string, commands ...string) error {
-	words := append(enter, "ip", "-batch", "-")
+	return feed(append(enter, "ip", "-batch", "-"), strings.Join(commands, "\n"))
+}
+
+// feed runs a program with this input.
+func feed(words []string, input string) error {
 	c := exec.Command(words[0], words[1:]...)
-	c.Stdin = strings.NewReader(strings.Join(commands, "\n"))
+	c.Stdin = strings.NewReader(input)
 
 	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("ip %q: %w: %s", commands, err, out)
+		return fmt.Errorf("%s with %q: %w: %s", strings.Join(words, " "), input, err, out)
 	}
 	return nil
 }

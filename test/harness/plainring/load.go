@@ -131,6 +131,13 @@ func (l *Load) Count() int {
 	return l.Sent
 }
 
+// Failures returns how many of them have failed.
+func (l *Load) Failures() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.Failed
+}
+
 // Stop ends the queries, and returns their count.
 func (l *Load) Stop() Tally {
 	l.cancel()

@@ -1,0 +1,249 @@
+//go:build linux
+
+package hosts_test
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/test/harness/hosts"
+	"github.com/cassandra-security-manager/csm/test/harness/plainring"
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
+)
+
+func TestHalfSecuredClustersKeepTheirPlans(t *testing.T) {
+	tier.Full(t)
+	for _, r := range coveringRows() {
+		t.Run(r.String(), func(t *testing.T) { halfSecured{start(t, r.kind(), r.expected()), r}.tell() })
+	}
+}
+
+func (r row) kind() hosts.Kind {
+	k := hosts.Kind{Release: ring.Release{Version: ring.Version}, Datacenters: []string{"dc1", "dc1", "dc1"}, Addressing: hosts.Numeric,
+		OwnRacks: true, Logins: r[logins] != "open", TopologyFile: r[snitch] == "file", ClosedCQL: r[network] == "closed-cql"}
+
+	if r[clientTLS] != "plaintext" {
+		k.ClientTLS = hosts.Signer(r[clientTLS])
+	}
+	if r[links] != "none" {
+		k.Links = r[links]
+	}
+	if r[links] == "dc" {
+		k.Datacenters[2] = "dc2"
+	}
+	if r[network] == "nat" {
+		k.Addressing = hosts.Translated
+	}
+	return k
+}
+
+func (r row) expected() (want expected) {
+	if r[links] != "none" { // the peer CA would cost further restarts
+		want.off = append(want.off, "nodes-only")
+	}
+	if r[goal] == "passwords" {
+		want.off = append(want.off, "client-certificates")
+	}
+	return want
+}
+
+// halfSecured is the story of one row. Its application queries three replicas at QUORUM.
+type halfSecured struct {
+	*story
+	row row
+}
+
+func (s halfSecured) tell() {
+	s.createSchema()
+	for _, h := range s.cluster.Hosts {
+		s.join(h, "--mode manage --allow edit,restart")
+	}
+
+	plan := s.readPlan()
+	if s.cluster.HasTLS() {
+		s.expectAdoption(plan)
+		s.adopt()
+		plan = s.readPlan()
+	}
+	if len(plan.Blockers) > 0 {
+		s.t.Fatalf("got the blocker %+v, want a plan", plan.Blockers[0])
+	}
+	if failed := s.load.Failures(); failed > 0 {
+		s.t.Errorf("failed queries before the securing: got %d, want none", failed)
+	}
+
+	s.secure()
+	s.must(s.checkWork("secured"))
+	s.must(s.eventually(func() error { return errors.Join(s.checkNodes(), s.checkProtections(), s.checkSecured()) }))
+	s.checkRepeat()
+	s.checkApplication(plan)
+}
+
+func (s halfSecured) createSchema() {
+	replication := `{'class': 'NetworkTopologyStrategy', 'dc1': 3}`
+	if slices.Contains(s.cluster.Datacenters, "dc2") {
+		replication = `{'class': 'NetworkTopologyStrategy', 'dc1': 2, 'dc2': 1}`
+	}
+	statements := []string{`CREATE KEYSPACE IF NOT EXISTS shop WITH replication = ` + replication}
+
+	if s.cluster.Logins {
+		s.admin, s.passwords = "cassandra", map[string]string{"cassandra": "cassandra", "shop": "theirs"}
+		statements = append(statements, `CREATE ROLE IF NOT EXISTS shop WITH LOGIN = true AND PASSWORD = 'theirs'`, `GRANT ALL ON ALL KEYSPACES TO shop`)
+	}
+	if s.row[logins] == "replicated" {
+		statements = append(statements, `ALTER KEYSPACE system_auth WITH replication = `+replication)
+	}
+
+	s.consistency = gocql.Quorum
+	s.trustCompany()
+	s.must(s.eventually(func() error { return plainring.Exec(s.as(s.admin), statements...) }))
+	if s.row[logins] == "replicated" {
+		_, err := s.cluster.Hosts[0].Nodetool(s.ctx, "repair --full system_auth")
+		s.must(err)
+	}
+
+	s.deploy()
+	s.run("cluster create shop --ca root")
+}
+
+func (s halfSecured) flags() string {
+	flags := "--quiet-period 0s"
+	if !s.cluster.Logins {
+		flags += " --app shop"
+	}
+	if s.row[goal] == "passwords" {
+		flags += " --skip client-certificates"
+	}
+	return flags
+}
+
+// readPlan waits until the agents' first reports have left no blocker but the adoption.
+func (s halfSecured) readPlan() (plan api.MigrationPlan) {
+	command := "cluster secure shop --dry-run " + s.flags()
+	s.must(s.eventually(func() error {
+		plan = api.MigrationPlan{}
+		if err := s.read(command, &plan); err != nil {
+			return err
+		}
+
+		for _, b := range plan.Blockers {
+			if b.Code != "not-adopted" {
+				return fmt.Errorf("got the blocker %s: %s; %s", b.Code, b.Message, b.Remedy)
+			}
+		}
+		return nil
+	}))
+
+	out, _ := s.CSM(s.ctx, strings.Fields(command)...) // a blocked plan fails
+	s.Say(out)
+	return plan
+}
+
+func (s halfSecured) expectAdoption(plan api.MigrationPlan) {
+	if len(plan.Blockers) == 0 {
+		s.t.Fatal("got a plan for the certificates of another CA, want a refusal")
+	}
+	if got, want := plan.Blockers[0].Remedy, "csm cluster adopt shop"; !strings.Contains(got, want) {
+		s.t.Fatalf("got the remedy %q, want one with %q", got, want)
+	}
+}
+
+// secure does for the application what each wait asks for, and nothing earlier.
+func (s halfSecured) secure() {
+	command := s.Secure(s.ctx, strings.Fields(s.flags())...)
+	done := map[string]bool{}
+
+	for command.Context.Err() == nil {
+		time.Sleep(3 * time.Second)
+
+		var m api.Migration
+		if s.read("migration status -c shop", &m) != nil { // it has not begun
+			continue
+		}
+		for _, wait := range m.Awaits {
+			if wait.NeedsPerson && !done[wait.Code] {
+				s.Say("waits: " + wait.Message + "; " + wait.Remedy)
+				done[wait.Code] = true
+				s.follow(wait)
+			}
+		}
+	}
+
+	out, err := command.Wait()
+	s.Say(out)
+	s.must(err)
+
+	s.readPasswords()
+	s.isSecured, s.admin = true, "admin"
+}
+
+func (s halfSecured) follow(wait api.Reason) {
+	switch wait.Code {
+	case "passwords-needed": // the command sends them
+	case "client-avoids-canary":
+		s.readPasswords()
+		s.deploy()
+	case "plaintext-client", "tls-client":
+		s.moveToTLS(wait)
+	default:
+		s.t.Fatalf("got the wait %s, want only those that the plan names", wait.Code)
+	}
+}
+
+func (s halfSecured) moveToTLS(wait api.Reason) {
+	if s.row[goal] == "passwords" {
+		s.tls = &tls.Config{RootCAs: x509.NewCertPool()}
+		s.trust("root")
+		return
+	}
+
+	if got, want := wait.Remedy, "--skip client-certificates"; !strings.Contains(got, want) {
+		s.t.Errorf("got the remedy %q, want one that offers %s", got, want)
+	}
+	s.useOnly("root")
+	if wait.Code == "tls-client" {
+		s.run("migration resume --reason moved --yes --allow-client " + wait.Except)
+	}
+}
+
+func (s halfSecured) checkSecured() error {
+	out, err := s.CSM(s.ctx, "cluster", "get", "shop")
+	if !strings.Contains(out, "Secured") {
+		return errors.Join(err, fmt.Errorf("got %s, want the verdict Secured", out))
+	}
+	return nil
+}
+
+// checkRepeat expects the command without flags to keep what the operator has chosen.
+func (s halfSecured) checkRepeat() {
+	var plan api.MigrationPlan
+	s.must(s.read("cluster secure shop --dry-run", &plan))
+	if len(plan.Passes) > 0 {
+		s.t.Errorf("a repeat: got the pass %q, want none", plan.Passes[0].Title)
+	}
+}
+
+// checkApplication allows failures only if the plan has named an outage of logins, or of this keyspace at QUORUM.
+func (s halfSecured) checkApplication(plan api.MigrationPlan) {
+	isNamed := slices.ContainsFunc(plan.Outages, func(text string) bool {
+		losesData := strings.Contains(text, "at QUORUM") || strings.Contains(text, "at any consistency")
+		return strings.HasPrefix(text, "logins") || losesData && strings.Contains(text, " shop ")
+	})
+
+	tally := s.load.Stop()
+	s.Say(fmt.Sprintf("%d queries, of which %d failed and the driver retried %d; the plan's outages: %q",
+		tally.Sent, tally.Failed, tally.Retried, plan.Outages))
+	if tally.Failed > 0 && !isNamed {
+		s.t.Errorf("failed queries: got %d of %d, want none: %q", tally.Failed, tally.Sent, tally.Errors)
+	}
+}
