@@ -58,6 +58,7 @@ type Handler interface {
 	Target(*agentv1.Target)
 	ProofTask(*agentv1.ProofTask)
 	ProofResult(*agentv1.ProofResult)
+	RelayTask(*agentv1.RelayTask)
 	Control(*agentv1.Control)
 	// Connected is called when a stream opens. Disconnected is called when a stream ends or fails to open.
 	Connected(controller string)
@@ -360,6 +361,8 @@ func (c *Client) dispatch(ctx context.Context, address string, m *agentv1.SyncRe
 		h.ProofTask(m.GetProofTask())
 	case m.GetProofResult() != nil:
 		h.ProofResult(m.GetProofResult())
+	case m.GetRelayTask() != nil:
+		h.RelayTask(m.GetRelayTask())
 	case m.GetControl() != nil:
 		h.Control(m.GetControl())
 	case m.GetControllers() != nil && !c.o.Tunnelled:

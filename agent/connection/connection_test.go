@@ -33,6 +33,7 @@ func (deserted) Hello() *agentv1.Hello            { return &agentv1.Hello{} }
 func (deserted) Target(*agentv1.Target)           {}
 func (deserted) ProofTask(*agentv1.ProofTask)     {}
 func (deserted) ProofResult(*agentv1.ProofResult) {}
+func (deserted) RelayTask(*agentv1.RelayTask)     {}
 func (deserted) Control(*agentv1.Control)         {}
 func (deserted) Connected(string)                 {}
 func (d deserted) Disconnected(why error)         { d.lost <- why }

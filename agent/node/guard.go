@@ -111,5 +111,6 @@ func (n *Node) migrationFacts() *agentv1.MigrationFacts {
 	f.Guard = n.guard.Facts()
 	f.Doors = n.doorFacts()
 	f.IsSeed = n.inst != nil && n.inst.IsSeed()
+	f.CanRelay = !n.o.Instance.CQL.Off
 	return f
 }

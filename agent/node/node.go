@@ -40,6 +40,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/observe"
 	"github.com/cassandra-security-manager/csm/agent/probe"
+	"github.com/cassandra-security-manager/csm/agent/relay"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/state"
@@ -121,6 +122,7 @@ type Node struct {
 	watch     *watch.Watch
 	wake      chan struct{}
 	tasks     chan *agentv1.ProofTask
+	relay     *relay.Relay
 	finishing atomic.Bool
 
 	// known is what the last run learnt of the controllers.
@@ -261,6 +263,7 @@ func Open(o Options) (*Node, error) {
 	n.openMigration()
 	n.openGuard()
 	n.openSelfChecks()
+	n.relay = relay.New(n.relayPort, n.log)
 	n.watch = watch.None()
 	if !o.Unwatched {
 		n.watch = watch.New(n.log)
@@ -316,6 +319,7 @@ func (n *Node) Run(ctx context.Context) error {
 	var wg stdsync.WaitGroup
 	wg.Go(func() { _ = n.client.Run(ctx) })
 	wg.Go(func() { n.probeNeighbours(ctx) })
+	wg.Go(func() { n.relay.Run(ctx, n.client.Call) })
 	wg.Go(func() { n.watchRing(ctx) })
 	wg.Go(func() { n.watchHealth(ctx) })
 	wg.Go(func() { n.watchAuditLog(ctx) })

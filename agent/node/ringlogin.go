@@ -77,5 +77,6 @@ func (l *ringLogin) openByCertificate(ctx context.Context, inst *cassandra.Insta
 func noLogin(inst *cassandra.Instance) error {
 	return fault.New(fault.Refused, "cql-no-login",
 		"Cassandra requires a login (%.100s), and the agent has none from `csm db connect` or agent.yaml", inst.Authenticator).
-		Do("run `csm db connect`, or add cql: {username: ..., password: file:/etc/csm/cql.password} to the instance in agent.yaml")
+		Do("run `csm cluster secure`; or, if the node has TLS, `csm db connect`; " +
+			"or add cql: {username: ..., password: file:/etc/csm/cql.password} to the instance in agent.yaml")
 }

@@ -62,7 +62,7 @@ func (s *server) serve(stop, serving context.Context, ready func()) error {
 		open = slices.DeleteFunc(open, func(l feature.Listener) bool { return l.Key != "listen.api" })
 		context.AfterFunc(ctx, func() { agents.Close(); agentServer.Stop() })
 	}
-	peers := []func(grpc.ServiceRegistrar){s.Router.ServePeers}
+	peers := []func(grpc.ServiceRegistrar){s.Router.ServePeers, s.Relays.ServePeers}
 	for _, f := range served {
 		open = append(open, f.Listeners...)
 		if f.Peers != nil {
@@ -139,6 +139,7 @@ func (s *server) agentAPI() *agentapi.Server {
 		SystemCA: s.SystemCA, RetiredRoots: s.upkeep.RetiredRoots,
 		Emergency:  s.Rotations.Emergency,
 		RingLogin:  s.Database.AgentLogin,
+		Relays:     s.Relays,
 		Tickets:    s.Tickets.Config,
 		Met:        func(result string) { s.Metrics.Handshakes.WithLabelValues(result).Inc() },
 		Ready:      func() bool { return s.upkeep.Ready() && s.Tickets.Asked() },

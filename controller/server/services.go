@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
+	"github.com/cassandra-security-manager/csm/controller/fleet/relay"
 	"github.com/cassandra-security-manager/csm/controller/fleet/routing"
 	"github.com/cassandra-security-manager/csm/controller/inventory/expiry"
 	"github.com/cassandra-security-manager/csm/controller/keys/erasure"
@@ -111,6 +112,7 @@ type Services struct {
 	Backups       *backup.Backups
 	Logins        *login.Service
 	Database      *database.Service
+	Relays        *relay.Relays
 	Expiries      *expiry.Catalog
 	// CAUsage knows what depends on each CA.
 	CAUsage *causage.Finder
@@ -144,8 +146,9 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 	s.Env.Panicked = &feature.Panicked{}
 	s.Env.Rehearsal = b.Installation.Rehearsal
 	s.Logins = login.New(s.Env, b.Config.Login, s.Keyring, b.LoginCosts)
+	s.Relays = &relay.Relays{Controller: name, Store: store, Quorum: quorum, Logger: b.Logger}
 	s.Database = database.New(s.Env, database.Deps{Keyring: s.Keyring, Issuance: s.Issuance, TrustDomain: s.Authorities.TrustDomain,
-		Directories: s.ldapDirectories(), DialControl: b.DialControl})
+		Directories: s.ldapDirectories(), DialControl: b.DialControl, Relay: s.Relays.Open})
 	s.apiPort = s.newAPIPort()
 	s.CAUsage = &causage.Finder{Env: s.Env, Config: b.Config}
 	s.recentUses = uses.Finder(s.CAUsage.Find).Recent(s.Env.Clock)

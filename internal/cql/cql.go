@@ -135,7 +135,7 @@ func (c *Conn) login(o Options) error {
 		return fault.New(fault.Refused, "cql-no-login", "Cassandra requires a login (%.100s) and agent.yaml has none", c.Authenticator).
 			Do("add cql: {username: ..., password: file:/etc/csm/cql.password} to the instance in agent.yaml")
 	}
-	if o.TLS == nil && !o.AllowPlaintext && !sameHost(c.c) {
+	if o.TLS == nil && !o.AllowPlaintext && !SameHost(c.c) {
 		return fault.New(fault.Refused, "cql-plaintext-remote",
 			"the CQL port %s is not on this host and speaks plaintext: the password stays here", o.Address).
 			Do("turn on client_encryption_options")
@@ -180,8 +180,8 @@ func plain(user string, password []byte) []byte {
 	return append(append(out, 0), password...)
 }
 
-// sameHost reports whether c stays on this host: the peer is loopback, or both ends have the same address.
-func sameHost(c net.Conn) bool {
+// SameHost reports whether c stays on this host: the peer is loopback, or both ends have the same address.
+func SameHost(c net.Conn) bool {
 	own, ok := c.LocalAddr().(*net.TCPAddr)
 	peer, ok2 := c.RemoteAddr().(*net.TCPAddr)
 	return ok && ok2 && (own.IP.Equal(peer.IP) || peer.IP.IsLoopback())

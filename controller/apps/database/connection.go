@@ -121,18 +121,27 @@ func (s *Service) identity(ctx context.Context, cluster string) (string, error) 
 	return "spiffe://" + domain + "/database/" + resource.Segment(cluster, "tenants") + "/" + resource.Last(cluster), err
 }
 
-func allowsAll(instances []*agentv1.InstanceFacts) bool {
-	return !slices.ContainsFunc(instances, func(i *agentv1.InstanceFacts) bool { return i.Authenticator != allowAllAuthenticator })
+func allowsAll(instances []instance) bool {
+	return !slices.ContainsFunc(instances, func(i instance) bool { return i.Authenticator != allowAllAuthenticator })
+}
+
+// An instance is what the agent of a node reports about its Cassandra.
+type instance struct {
+	*agentv1.InstanceFacts
+	node string
 }
 
 // instances returns what the active agents of a cluster report about their Cassandra. It refuses a cluster without any.
-func (s *Service) instances(ctx context.Context, cluster string) ([]*agentv1.InstanceFacts, error) {
-	all, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]*agentv1.InstanceFacts, error) {
-		return state.Collect(ctx, q, func(row state.Scanner) (*agentv1.InstanceFacts, error) {
-			facts := &agentv1.InstanceFacts{}
-			encoded, err := state.Bytes(row)
-			return facts, cmp.Or(err, proto.Unmarshal(encoded, facts))
-		}, `SELECT n.instance FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+func (s *Service) instances(ctx context.Context, cluster string) ([]instance, error) {
+	all, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]instance, error) {
+		return state.Collect(ctx, q, func(row state.Scanner) (instance, error) {
+			i := instance{InstanceFacts: &agentv1.InstanceFacts{}}
+			var encoded []byte
+			if err := row.Scan(&i.node, &encoded); err != nil {
+				return i, err
+			}
+			return i, proto.Unmarshal(encoded, i.InstanceFacts)
+		}, `SELECT n.name, n.instance FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
 			WHERE n.cluster = ? AND g.state = 'active' AND length(n.instance) > 0 ORDER BY n.running DESC, n.name`, cluster)
 	})
 	if err == nil && len(all) == 0 {
@@ -143,11 +152,12 @@ func (s *Service) instances(ctx context.Context, cluster string) ([]*agentv1.Ins
 }
 
 // contactPoint returns where a node serves CQL, by the order in which Cassandra chooses its own address.
-func contactPoint(i *agentv1.InstanceFacts) ringdb.Node {
+func contactPoint(i instance) ringdb.Node {
 	rpc := i.RpcAddress
 	if net.ParseIP(rpc).IsUnspecified() {
 		rpc = ""
 	}
 	host := cmp.Or(i.BroadcastRpcAddress, rpc, i.BroadcastAddress, i.ListenAddress)
-	return ringdb.Node{HostID: i.HostId, Datacenter: i.Datacenter, Address: net.JoinHostPort(host, strconv.Itoa(int(i.NativePort)))}
+	return ringdb.Node{Name: i.node, HostID: i.HostId, Datacenter: i.Datacenter,
+		Address: net.JoinHostPort(host, strconv.Itoa(int(i.NativePort)))}
 }

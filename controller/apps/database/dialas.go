@@ -57,7 +57,7 @@ func (s *Service) ReplicateAs(ctx context.Context, cluster, actor, role, passwor
 
 func (s *Service) personLogin(cluster, role, password string) ringdb.Login {
 	own := s.personLink(cluster)
-	return ringdb.Login{Role: role, Password: password, Control: s.deps.DialControl,
+	return ringdb.Login{Role: role, Password: password, Control: s.deps.DialControl, Relay: s.deps.Relay,
 		TLS: func(host string) *tls.Config { return s.tlsConfig(own, Connection{Cluster: cluster}, host) }}
 }
 

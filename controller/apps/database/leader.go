@@ -45,7 +45,7 @@ var taskKinds = map[string]taskKind{
 	Ending:   {(*Service).drop, tick},
 	dropped:  {(*Service).prove, tick},
 	"expire": {(*Service).expire, tick},
-	"survey": {(*Service).survey, 30 * time.Second},
+	"survey": {(*Service).surveyWhenDue, 30 * time.Second},
 	"follow": {(*Service).follow, 30 * time.Second},
 	"groups": {(*Service).SyncGroups, time.Minute},
 
@@ -144,7 +144,7 @@ func (s *Service) runTask(ctx context.Context, t task) time.Duration {
 	if err == nil {
 		return kind.pause
 	}
-	if errors.Is(err, errRingDown) {
+	if errors.Is(err, errRingDown) || errors.Is(err, errNoRolesYet) {
 		return ringDownPause
 	}
 	if !errors.Is(err, errUnfinished) && ctx.Err() == nil {

@@ -72,7 +72,7 @@ func (s *Service) open(ctx context.Context, cluster string) (*ring, error) {
 			l.Close()
 		}
 		l = &link{revision: c.loginRevision, clusterAuthority: t.Authority}
-		l.Pool = ringdb.NewPool(ringdb.Login{Role: c.Role, Password: string(password.Reveal()), Control: s.deps.DialControl,
+		l.Pool = ringdb.NewPool(ringdb.Login{Role: c.Role, Password: string(password.Reveal()), Control: s.deps.DialControl, Relay: s.deps.Relay,
 			TLS: func(host string) *tls.Config { return s.tlsConfig(l, c, host) }})
 		s.links[cluster] = l
 	}
@@ -119,7 +119,7 @@ func (r *ring) members(ctx context.Context) (nodes []ringdb.Node, err error) {
 	}
 	for i, n := range nodes {
 		if known := slices.IndexFunc(r.contactPoints, func(p ringdb.Node) bool { return p.HostID == n.HostID }); known >= 0 {
-			nodes[i].Address = r.contactPoints[known].Address
+			nodes[i].Name, nodes[i].Address = r.contactPoints[known].Name, r.contactPoints[known].Address
 		}
 	}
 	slices.SortFunc(nodes, func(a, b ringdb.Node) int {

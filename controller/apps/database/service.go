@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"net"
 	"slices"
 	"sync"
 	"syscall"
@@ -38,6 +39,8 @@ type Deps struct {
 	Directories map[string]Directory
 	// DialControl is net.Dialer.Control for the connections to nodes. Optional.
 	DialControl func(network, address string, c syscall.RawConn) error
+	// Relay is ringdb.Login.Relay. Optional.
+	Relay func(ctx context.Context, node string) (net.Conn, error)
 }
 
 // Service reads rings, and changes which roles they should have.

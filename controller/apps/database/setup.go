@@ -12,7 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -36,14 +35,14 @@ type Setup struct {
 	Keyspaces []string
 }
 
-func takesPasswords(i *agentv1.InstanceFacts) bool {
+func takesPasswords(i instance) bool {
 	return strings.Contains(i.Authenticator, "Password")
 }
 
 // describeSetup returns the roles for the versions that the agents report.
-func (s *Service) describeSetup(ctx context.Context, c Connection, instances []*agentv1.InstanceFacts) (out roles.Setup, err error) {
+func (s *Service) describeSetup(ctx context.Context, c Connection, instances []instance) (out roles.Setup, err error) {
 	out = roles.Setup{Role: c.Role, PasswordHash: c.passwordHash, Authorizer: !c.Status.NoAuthorizer,
-		Version5: !slices.ContainsFunc(instances, func(i *agentv1.InstanceFacts) bool { return strings.HasPrefix(i.CassandraVersion, "4.") })}
+		Version5: !slices.ContainsFunc(instances, func(i instance) bool { return strings.HasPrefix(i.CassandraVersion, "4.") })}
 	if out.Version5 { // also under PasswordAuthenticator, so that the login survives a later change to certificates
 		out.Identity, err = s.identity(ctx, c.Cluster)
 	}
@@ -177,7 +176,7 @@ func (s *Service) reconnect(ctx context.Context, c Connection, newPassword bool,
 
 // logInAsSuperuser returns a session and the ring's roles. It tries a refused password on no second node, because an
 // authenticator may lock the role.
-func (s *Service) logInAsSuperuser(ctx context.Context, c Connection, instances []*agentv1.InstanceFacts,
+func (s *Service) logInAsSuperuser(ctx context.Context, c Connection, instances []instance,
 	request Setup) (*ringdb.Conn, *roles.Ring, error) {
 	own := s.personLink(c.Cluster)
 	login := ringdb.Login{Role: request.Superuser, Password: request.Password, Control: s.deps.DialControl,

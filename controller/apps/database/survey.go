@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -23,12 +25,30 @@ const usePrecision = 5 * time.Minute
 // errRingDown means that a survey has recorded that the ring does not listen.
 var errRingDown = errors.New("the ring does not listen")
 
+// errNoRolesYet means that a migration has stored CSM's login, and has yet to write its role.
+var errNoRolesYet = errors.New("the ring does not have CSM's role yet")
+
 // Survey records the settings of a ring, the roles in use, and drift. A ring that cannot be read is a result, not an error.
 func (s *Service) Survey(ctx context.Context, cluster string) error {
 	if err := s.survey(ctx, cluster); !errors.Is(err, errRingDown) {
 		return err
 	}
 	return nil
+}
+
+// surveyWhenDue spares a ring with logins the refused login, and its operator the warning, between the two steps of errNoRolesYet.
+func (s *Service) surveyWhenDue(ctx context.Context, cluster string) error {
+	isEarly, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (bool, error) {
+		return state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM ring_migrations WHERE cluster = ? AND end_ms = 0
+			AND run ->> '$.Secure.ThroughAgents' AND NOT run ->> '$.Secure.RolesWritten'`, cluster).Scan(new(int)))
+	})
+	if err != nil {
+		return fmt.Errorf("read the migration of %s: %w", cluster, err)
+	}
+	if isEarly {
+		return errNoRolesYet
+	}
+	return s.survey(ctx, cluster)
 }
 
 // survey starts once more if a new login or CA has closed its sessions.

@@ -29,6 +29,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/relay"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -94,6 +95,8 @@ type Deps struct {
 	Logins Logins
 	// RingLogin returns the agents' login to a connected ring. With a node's identity, it maps that instead. It may be nil.
 	RingLogin func(ctx context.Context, cluster, identity string) (role string, password []byte, err error)
+	// Relays asks agents for connections to their CQL ports. If it is nil, none is asked.
+	Relays *relay.Relays
 	// Controller is this controller's name. TrustDomain is the SPIFFE trust domain of the system.
 	Controller  string
 	TrustDomain string
@@ -160,6 +163,9 @@ func New(d Deps) *Server {
 	}
 	if d.Emergency == nil {
 		d.Emergency = func(context.Context, string) (bool, error) { return false, nil }
+	}
+	if d.Relays == nil {
+		d.Relays = &relay.Relays{}
 	}
 	if d.Linearize == nil {
 		d.Linearize = func(context.Context) error { return nil }

@@ -181,6 +181,9 @@ func (p *pusher) receive(ctx context.Context) <-chan received {
 
 func (p *pusher) run(ctx context.Context) error {
 	in := p.receive(ctx)
+	relayTasks, stopRelays := p.s.Relays.Listen(p.x.Node)
+	defer stopRelays()
+
 	if err := p.sendControl(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()), KeepsRing: true,
 		TakesHashes: p.takesHashes}); err != nil {
 		return err
@@ -199,6 +202,8 @@ func (p *pusher) run(ctx context.Context) error {
 			err = p.pushTarget(ctx)
 		case <-p.watches.proofs.C():
 			err = p.pushProofs(ctx)
+		case task := <-relayTasks:
+			err = p.pushRelayTask(ctx, task)
 		case <-p.watches.agent.C():
 			err = p.checkIdentity(ctx)
 		case <-p.moveEnded():

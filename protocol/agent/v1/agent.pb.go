@@ -3552,6 +3552,7 @@ type SyncResponse struct {
 	//	*SyncResponse_ProofResult
 	//	*SyncResponse_Control
 	//	*SyncResponse_Controllers
+	//	*SyncResponse_RelayTask
 	Message       isSyncResponse_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3639,6 +3640,15 @@ func (x *SyncResponse) GetControllers() *Controllers {
 	return nil
 }
 
+func (x *SyncResponse) GetRelayTask() *RelayTask {
+	if x != nil {
+		if x, ok := x.Message.(*SyncResponse_RelayTask); ok {
+			return x.RelayTask
+		}
+	}
+	return nil
+}
+
 type isSyncResponse_Message interface {
 	isSyncResponse_Message()
 }
@@ -3664,6 +3674,11 @@ type SyncResponse_Controllers struct {
 	Controllers *Controllers `protobuf:"bytes,780,opt,name=controllers,proto3,oneof"`
 }
 
+type SyncResponse_RelayTask struct {
+	// Only for an agent that reports MigrationFacts.can_relay.
+	RelayTask *RelayTask `protobuf:"bytes,781,opt,name=relay_task,json=relayTask,proto3,oneof"`
+}
+
 func (*SyncResponse_Target) isSyncResponse_Message() {}
 
 func (*SyncResponse_ProofTask) isSyncResponse_Message() {}
@@ -3673,6 +3688,8 @@ func (*SyncResponse_ProofResult) isSyncResponse_Message() {}
 func (*SyncResponse_Control) isSyncResponse_Message() {}
 
 func (*SyncResponse_Controllers) isSyncResponse_Message() {}
+
+func (*SyncResponse_RelayTask) isSyncResponse_Message() {}
 
 // Target is what the node should have. It is sent at each change, and at open unless the agent already has it.
 type Target struct {
@@ -5788,7 +5805,7 @@ var File_agent_v1_agent_proto protoreflect.FileDescriptor
 
 const file_agent_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x14agent/v1/agent.proto\x12\fcsm.agent.v1\x1a\x17agent/v1/activity.proto\x1a\x1aagent/v1/controllers.proto\x1a\x18agent/v1/keyspaces.proto\x1a\x14agent/v1/login.proto\x1a\x18agent/v1/migration.proto\x1a\x1aagent/v1/observation.proto\x1a\x14agent/v1/order.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xff\x02\n" +
+	"\x14agent/v1/agent.proto\x12\fcsm.agent.v1\x1a\x17agent/v1/activity.proto\x1a\x1aagent/v1/controllers.proto\x1a\x18agent/v1/keyspaces.proto\x1a\x14agent/v1/login.proto\x1a\x18agent/v1/migration.proto\x1a\x1aagent/v1/observation.proto\x1a\x14agent/v1/order.proto\x1a\x14agent/v1/relay.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xff\x02\n" +
 	"\n" +
 	"AgentFacts\x12 \n" +
 	"\aversion\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\aversion\x12\x1a\n" +
@@ -6072,14 +6089,16 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vring_sha256\x18\x05 \x01(\fB\x06\xea\xe0\x18\x02\b R\n" +
 	"ringSha256\x12+\n" +
 	"\x11clients_unchanged\x18\x06 \x01(\bR\x10clientsUnchanged\x12!\n" +
-	"\x06trusts\x18\x8c\x01 \x03(\fB\b\xea\xe0\x18\x04\b \x10\x10R\x06trusts\"\xb6\x02\n" +
+	"\x06trusts\x18\x8c\x01 \x03(\fB\b\xea\xe0\x18\x04\b \x10\x10R\x06trusts\"\xf1\x02\n" +
 	"\fSyncResponse\x12.\n" +
 	"\x06target\x18\x01 \x01(\v2\x14.csm.agent.v1.TargetH\x00R\x06target\x128\n" +
 	"\n" +
 	"proof_task\x18\x02 \x01(\v2\x17.csm.agent.v1.ProofTaskH\x00R\tproofTask\x12>\n" +
 	"\fproof_result\x18\x03 \x01(\v2\x19.csm.agent.v1.ProofResultH\x00R\vproofResult\x121\n" +
 	"\acontrol\x18\x04 \x01(\v2\x15.csm.agent.v1.ControlH\x00R\acontrol\x12>\n" +
-	"\vcontrollers\x18\x8c\x06 \x01(\v2\x19.csm.agent.v1.ControllersH\x00R\vcontrollersB\t\n" +
+	"\vcontrollers\x18\x8c\x06 \x01(\v2\x19.csm.agent.v1.ControllersH\x00R\vcontrollers\x129\n" +
+	"\n" +
+	"relay_task\x18\x8d\x06 \x01(\v2\x17.csm.agent.v1.RelayTaskH\x00R\trelayTaskB\t\n" +
 	"\amessage\"\x9b\x06\n" +
 	"\x06Target\x12\x1b\n" +
 	"\x04node\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12 \n" +
@@ -6322,7 +6341,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x15MOVE_OUTCOME_UNPROVEN\x10\x02\x12\x1c\n" +
 	"\x18MOVE_OUTCOME_ROLLED_BACK\x10\x03\x12\x18\n" +
 	"\x14MOVE_OUTCOME_REFUSED\x10\x04\x12\x17\n" +
-	"\x13MOVE_OUTCOME_FAILED\x10\x052\xb8\v\n" +
+	"\x13MOVE_OUTCOME_FAILED\x10\x052\x87\f\n" +
 	"\fAgentService\x12=\n" +
 	"\x04Join\x12\x19.csm.agent.v1.JoinRequest\x1a\x1a.csm.agent.v1.JoinResponse\x12X\n" +
 	"\rRenewIdentity\x12\".csm.agent.v1.RenewIdentityRequest\x1a#.csm.agent.v1.RenewIdentityResponse\x12A\n" +
@@ -6344,7 +6363,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"LeaseLogin\x12\x1f.csm.agent.v1.LeaseLoginRequest\x1a .csm.agent.v1.LeaseLoginResponse\x12R\n" +
 	"\vReturnLogin\x12 .csm.agent.v1.ReturnLoginRequest\x1a!.csm.agent.v1.ReturnLoginResponse\x12U\n" +
-	"\fGetRingLogin\x12!.csm.agent.v1.GetRingLoginRequest\x1a\".csm.agent.v1.GetRingLoginResponseBEZCgithub.com/cassandra-security-manager/csm/protocol/agent/v1;agentv1b\x06proto3"
+	"\fGetRingLogin\x12!.csm.agent.v1.GetRingLoginRequest\x1a\".csm.agent.v1.GetRingLoginResponse\x12M\n" +
+	"\bRelayCQL\x12\x1d.csm.agent.v1.RelayCQLRequest\x1a\x1e.csm.agent.v1.RelayCQLResponse(\x010\x01BEZCgithub.com/cassandra-security-manager/csm/protocol/agent/v1;agentv1b\x06proto3"
 
 var (
 	file_agent_v1_agent_proto_rawDescOnce sync.Once
@@ -6437,22 +6457,25 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*Keyspaces)(nil),                    // 73: csm.agent.v1.Keyspaces
 	(*OtherCA)(nil),                      // 74: csm.agent.v1.OtherCA
 	(*Controllers)(nil),                  // 75: csm.agent.v1.Controllers
-	(*MigrationTarget)(nil),              // 76: csm.agent.v1.MigrationTarget
-	(*UsageTarget)(nil),                  // 77: csm.agent.v1.UsageTarget
-	(*ProtectionTarget)(nil),             // 78: csm.agent.v1.ProtectionTarget
-	(*Signing)(nil),                      // 79: csm.agent.v1.Signing
-	(*PlaceOrderRequest)(nil),            // 80: csm.agent.v1.PlaceOrderRequest
-	(*ReportSecurityEventsRequest)(nil),  // 81: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 82: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 83: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 84: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 85: csm.agent.v1.GetRingLoginRequest
-	(*PlaceOrderResponse)(nil),           // 86: csm.agent.v1.PlaceOrderResponse
-	(*ReportSecurityEventsResponse)(nil), // 87: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 88: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 89: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 90: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 91: csm.agent.v1.GetRingLoginResponse
+	(*RelayTask)(nil),                    // 76: csm.agent.v1.RelayTask
+	(*MigrationTarget)(nil),              // 77: csm.agent.v1.MigrationTarget
+	(*UsageTarget)(nil),                  // 78: csm.agent.v1.UsageTarget
+	(*ProtectionTarget)(nil),             // 79: csm.agent.v1.ProtectionTarget
+	(*Signing)(nil),                      // 80: csm.agent.v1.Signing
+	(*PlaceOrderRequest)(nil),            // 81: csm.agent.v1.PlaceOrderRequest
+	(*ReportSecurityEventsRequest)(nil),  // 82: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 83: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 84: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 85: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 86: csm.agent.v1.GetRingLoginRequest
+	(*RelayCQLRequest)(nil),              // 87: csm.agent.v1.RelayCQLRequest
+	(*PlaceOrderResponse)(nil),           // 88: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 89: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 90: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 91: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 92: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 93: csm.agent.v1.GetRingLoginResponse
+	(*RelayCQLResponse)(nil),             // 94: csm.agent.v1.RelayCQLResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
@@ -6515,80 +6538,83 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	61,  // 57: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
 	45,  // 58: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
 	75,  // 59: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	43,  // 60: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	42,  // 61: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	68,  // 62: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	14,  // 63: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
-	76,  // 64: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	77,  // 65: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	78,  // 66: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
-	68,  // 67: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	68,  // 68: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	44,  // 69: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	68,  // 70: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	7,   // 71: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	79,  // 72: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
-	68,  // 73: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	7,   // 74: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	68,  // 75: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	68,  // 76: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	30,  // 77: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	30,  // 78: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	68,  // 79: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	55,  // 80: csm.agent.v1.ListLocalPeersResponse.peers:type_name -> csm.agent.v1.LocalPeer
-	30,  // 81: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,   // 82: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	72,  // 83: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	68,  // 84: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	58,  // 85: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	58,  // 86: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	8,   // 87: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	31,  // 88: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	58,  // 89: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	72,  // 90: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	63,  // 91: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	68,  // 92: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	68,  // 93: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	66,  // 94: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	32,  // 95: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	35,  // 96: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	37,  // 97: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	46,  // 98: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	48,  // 99: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	80,  // 100: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
-	50,  // 101: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	56,  // 102: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	59,  // 103: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	53,  // 104: csm.agent.v1.AgentService.ListLocalPeers:input_type -> csm.agent.v1.ListLocalPeersRequest
-	62,  // 105: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	81,  // 106: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	82,  // 107: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	65,  // 108: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	83,  // 109: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	84,  // 110: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	85,  // 111: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	34,  // 112: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	36,  // 113: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	40,  // 114: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	47,  // 115: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	49,  // 116: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	86,  // 117: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
-	51,  // 118: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	57,  // 119: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	60,  // 120: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	54,  // 121: csm.agent.v1.AgentService.ListLocalPeers:output_type -> csm.agent.v1.ListLocalPeersResponse
-	64,  // 122: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	87,  // 123: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	88,  // 124: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	67,  // 125: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	89,  // 126: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	90,  // 127: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	91,  // 128: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	112, // [112:129] is the sub-list for method output_type
-	95,  // [95:112] is the sub-list for method input_type
-	95,  // [95:95] is the sub-list for extension type_name
-	95,  // [95:95] is the sub-list for extension extendee
-	0,   // [0:95] is the sub-list for field type_name
+	76,  // 60: csm.agent.v1.SyncResponse.relay_task:type_name -> csm.agent.v1.RelayTask
+	43,  // 61: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	42,  // 62: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	68,  // 63: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	14,  // 64: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
+	77,  // 65: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	78,  // 66: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
+	79,  // 67: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	68,  // 68: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	68,  // 69: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	44,  // 70: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	68,  // 71: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	7,   // 72: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	80,  // 73: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
+	68,  // 74: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	7,   // 75: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	68,  // 76: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	68,  // 77: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	30,  // 78: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	30,  // 79: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	68,  // 80: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	55,  // 81: csm.agent.v1.ListLocalPeersResponse.peers:type_name -> csm.agent.v1.LocalPeer
+	30,  // 82: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 83: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	72,  // 84: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	68,  // 85: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	58,  // 86: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	58,  // 87: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 88: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	31,  // 89: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	58,  // 90: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	72,  // 91: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	63,  // 92: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	68,  // 93: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	68,  // 94: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	66,  // 95: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	32,  // 96: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	35,  // 97: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	37,  // 98: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	46,  // 99: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	48,  // 100: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	81,  // 101: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
+	50,  // 102: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	56,  // 103: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	59,  // 104: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	53,  // 105: csm.agent.v1.AgentService.ListLocalPeers:input_type -> csm.agent.v1.ListLocalPeersRequest
+	62,  // 106: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	82,  // 107: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	83,  // 108: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	65,  // 109: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	84,  // 110: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	85,  // 111: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	86,  // 112: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	87,  // 113: csm.agent.v1.AgentService.RelayCQL:input_type -> csm.agent.v1.RelayCQLRequest
+	34,  // 114: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	36,  // 115: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	40,  // 116: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	47,  // 117: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	49,  // 118: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	88,  // 119: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	51,  // 120: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	57,  // 121: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	60,  // 122: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	54,  // 123: csm.agent.v1.AgentService.ListLocalPeers:output_type -> csm.agent.v1.ListLocalPeersResponse
+	64,  // 124: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	89,  // 125: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	90,  // 126: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	67,  // 127: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	91,  // 128: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	92,  // 129: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	93,  // 130: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	94,  // 131: csm.agent.v1.AgentService.RelayCQL:output_type -> csm.agent.v1.RelayCQLResponse
+	114, // [114:132] is the sub-list for method output_type
+	96,  // [96:114] is the sub-list for method input_type
+	96,  // [96:96] is the sub-list for extension type_name
+	96,  // [96:96] is the sub-list for extension extendee
+	0,   // [0:96] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -6603,6 +6629,7 @@ func file_agent_v1_agent_proto_init() {
 	file_agent_v1_migration_proto_init()
 	file_agent_v1_observation_proto_init()
 	file_agent_v1_order_proto_init()
+	file_agent_v1_relay_proto_init()
 	file_agent_v1_agent_proto_msgTypes[15].OneofWrappers = []any{}
 	file_agent_v1_agent_proto_msgTypes[23].OneofWrappers = []any{
 		(*JoinRequest_Possession)(nil),
@@ -6617,6 +6644,7 @@ func file_agent_v1_agent_proto_init() {
 		(*SyncResponse_ProofResult)(nil),
 		(*SyncResponse_Control)(nil),
 		(*SyncResponse_Controllers)(nil),
+		(*SyncResponse_RelayTask)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

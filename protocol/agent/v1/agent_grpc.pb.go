@@ -38,6 +38,7 @@ const (
 	AgentService_LeaseLogin_FullMethodName           = "/csm.agent.v1.AgentService/LeaseLogin"
 	AgentService_ReturnLogin_FullMethodName          = "/csm.agent.v1.AgentService/ReturnLogin"
 	AgentService_GetRingLogin_FullMethodName         = "/csm.agent.v1.AgentService/GetRingLogin"
+	AgentService_RelayCQL_FullMethodName             = "/csm.agent.v1.AgentService/RelayCQL"
 )
 
 // AgentServiceClient is the client API for AgentService service.
@@ -81,6 +82,8 @@ type AgentServiceClient interface {
 	ReturnLogin(ctx context.Context, in *ReturnLoginRequest, opts ...grpc.CallOption) (*ReturnLoginResponse, error)
 	// GetRingLogin gives the login that the agents of a connected ring share (csm db connect).
 	GetRingLogin(ctx context.Context, in *GetRingLoginRequest, opts ...grpc.CallOption) (*GetRingLoginResponse, error)
+	// RelayCQL answers a RelayTask, and carries one connection between the controller and the caller's own CQL port.
+	RelayCQL(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[RelayCQLRequest, RelayCQLResponse], error)
 }
 
 type agentServiceClient struct {
@@ -264,6 +267,19 @@ func (c *agentServiceClient) GetRingLogin(ctx context.Context, in *GetRingLoginR
 	return out, nil
 }
 
+func (c *agentServiceClient) RelayCQL(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[RelayCQLRequest, RelayCQLResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &AgentService_ServiceDesc.Streams[1], AgentService_RelayCQL_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[RelayCQLRequest, RelayCQLResponse]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type AgentService_RelayCQLClient = grpc.BidiStreamingClient[RelayCQLRequest, RelayCQLResponse]
+
 // AgentServiceServer is the server API for AgentService service.
 // All implementations must embed UnimplementedAgentServiceServer
 // for forward compatibility.
@@ -305,6 +321,8 @@ type AgentServiceServer interface {
 	ReturnLogin(context.Context, *ReturnLoginRequest) (*ReturnLoginResponse, error)
 	// GetRingLogin gives the login that the agents of a connected ring share (csm db connect).
 	GetRingLogin(context.Context, *GetRingLoginRequest) (*GetRingLoginResponse, error)
+	// RelayCQL answers a RelayTask, and carries one connection between the controller and the caller's own CQL port.
+	RelayCQL(grpc.BidiStreamingServer[RelayCQLRequest, RelayCQLResponse]) error
 	mustEmbedUnimplementedAgentServiceServer()
 }
 
@@ -365,6 +383,9 @@ func (UnimplementedAgentServiceServer) ReturnLogin(context.Context, *ReturnLogin
 }
 func (UnimplementedAgentServiceServer) GetRingLogin(context.Context, *GetRingLoginRequest) (*GetRingLoginResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetRingLogin not implemented")
+}
+func (UnimplementedAgentServiceServer) RelayCQL(grpc.BidiStreamingServer[RelayCQLRequest, RelayCQLResponse]) error {
+	return status.Error(codes.Unimplemented, "method RelayCQL not implemented")
 }
 func (UnimplementedAgentServiceServer) mustEmbedUnimplementedAgentServiceServer() {}
 func (UnimplementedAgentServiceServer) testEmbeddedByValue()                      {}
@@ -682,6 +703,13 @@ func _AgentService_GetRingLogin_Handler(srv interface{}, ctx context.Context, de
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AgentService_RelayCQL_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(AgentServiceServer).RelayCQL(&grpc.GenericServerStream[RelayCQLRequest, RelayCQLResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type AgentService_RelayCQLServer = grpc.BidiStreamingServer[RelayCQLRequest, RelayCQLResponse]
+
 // AgentService_ServiceDesc is the grpc.ServiceDesc for AgentService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -758,6 +786,12 @@ var AgentService_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Sync",
 			Handler:       _AgentService_Sync_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
+		},
+		{
+			StreamName:    "RelayCQL",
+			Handler:       _AgentService_RelayCQL_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
 		},

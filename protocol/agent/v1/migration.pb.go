@@ -330,6 +330,8 @@ type MigrationTarget struct {
 	Look uint64 `protobuf:"varint,6,opt,name=look,proto3" json:"look,omitempty"`
 	// Repeat the health check unasked, and report it if an operation, a failed read or a client has come or gone.
 	Watch bool `protobuf:"varint,7,opt,name=watch,proto3" json:"watch,omitempty"`
+	// The agent may answer a RelayTask, because its node asks for logins and has no TLS yet.
+	Relay bool `protobuf:"varint,8,opt,name=relay,proto3" json:"relay,omitempty"`
 	// Each requested health check includes these attempts on the agent's own node. Package tlschange names them.
 	Attempts      []string `protobuf:"bytes,195,rep,name=attempts,proto3" json:"attempts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -415,6 +417,13 @@ func (x *MigrationTarget) GetWatch() bool {
 	return false
 }
 
+func (x *MigrationTarget) GetRelay() bool {
+	if x != nil {
+		return x.Relay
+	}
+	return false
+}
+
 func (x *MigrationTarget) GetAttempts() []string {
 	if x != nil {
 		return x.Attempts
@@ -450,7 +459,9 @@ type MigrationFacts struct {
 	// Absent from older agents.
 	Doors *DoorFacts `protobuf:"bytes,220,opt,name=doors,proto3" json:"doors,omitempty"`
 	// The node is in its own list of seeds.
-	IsSeed        bool `protobuf:"varint,221,opt,name=is_seed,json=isSeed,proto3" json:"is_seed,omitempty"`
+	IsSeed bool `protobuf:"varint,221,opt,name=is_seed,json=isSeed,proto3" json:"is_seed,omitempty"`
+	// The agent knows RelayCQL, and agent.yaml lets it use the CQL port.
+	CanRelay      bool `protobuf:"varint,230,opt,name=can_relay,json=canRelay,proto3" json:"can_relay,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -586,6 +597,13 @@ func (x *MigrationFacts) GetDoors() *DoorFacts {
 func (x *MigrationFacts) GetIsSeed() bool {
 	if x != nil {
 		return x.IsSeed
+	}
+	return false
+}
+
+func (x *MigrationFacts) GetCanRelay() bool {
+	if x != nil {
+		return x.CanRelay
 	}
 	return false
 }
@@ -1719,7 +1737,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\tguard_jmx\x18\xdd\x01 \x01(\bR\bguardJmx\x12\"\n" +
 	"\fpost_quantum\x18\xde\x01 \x01(\bR\vpostQuantum\x12&\n" +
 	"\n" +
-	"auth_reads\x18\xdf\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\tauthReads\"\xa2\x02\n" +
+	"auth_reads\x18\xdf\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\tauthReads\"\xb8\x02\n" +
 	"\x0fMigrationTarget\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x125\n" +
 	"\bsettings\x18\x02 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\bsettings\x12\x14\n" +
@@ -1727,8 +1745,9 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\rrestart_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\frestartUntil\x12\x1c\n" +
 	"\thandshake\x18\x05 \x01(\bR\thandshake\x12\x12\n" +
 	"\x04look\x18\x06 \x01(\x04R\x04look\x12\x14\n" +
-	"\x05watch\x18\a \x01(\bR\x05watch\x12%\n" +
-	"\battempts\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\bR\battempts\"\xf5\x04\n" +
+	"\x05watch\x18\a \x01(\bR\x05watch\x12\x14\n" +
+	"\x05relay\x18\b \x01(\bR\x05relay\x12%\n" +
+	"\battempts\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\bR\battempts\"\x93\x05\n" +
 	"\x0eMigrationFacts\x12-\n" +
 	"\x04file\x18\x01 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\x04file\x123\n" +
 	"\arunning\x18\x02 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\arunning\x12\x1f\n" +
@@ -1746,7 +1765,8 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x05guard\x18\xd2\x01 \x01(\v2\x18.csm.agent.v1.GuardFactsR\x05guard\x127\n" +
 	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\x12.\n" +
 	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\x12\x18\n" +
-	"\ais_seed\x18\xdd\x01 \x01(\bR\x06isSeed\"\xec\x05\n" +
+	"\ais_seed\x18\xdd\x01 \x01(\bR\x06isSeed\x12\x1c\n" +
+	"\tcan_relay\x18\xe6\x01 \x01(\bR\bcanRelay\"\xec\x05\n" +
 	"\tDoorFacts\x120\n" +
 	"\x05doors\x18\x01 \x03(\v2\x12.csm.agent.v1.DoorB\x06\xea\xe0\x18\x02\x10\bR\x05doors\x12#\n" +
 	"\bkeystore\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\bkeystore\x12'\n" +

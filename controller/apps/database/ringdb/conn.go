@@ -1,6 +1,7 @@
 // Package ringdb is a controller's CQL connection to the nodes of a ring.
 //
-// Each Conn speaks to exactly one node, because the end of a role is proved node by node. It refuses plaintext.
+// Each Conn speaks to exactly one node, because the end of a role is proved node by node. It sends no plaintext over a network:
+// a node without TLS is reached only through its agent.
 package ringdb
 
 import (
@@ -28,6 +29,8 @@ const (
 
 // Node is a member of a ring.
 type Node struct {
+	// Name is its full name in CSM, or empty if it has no agent.
+	Name string
 	// HostID is empty for a contact point whose agent does not know it.
 	HostID, Datacenter string
 	// Address is the host and port for CQL clients.
@@ -41,6 +44,8 @@ type Login struct {
 	TLS func(host string) *tls.Config
 	// Control is that of net.Dialer, and may refuse an address. Optional.
 	Control func(network, address string, c syscall.RawConn) error
+	// Relay returns a connection through the agent of a node, or nil if the node is to be dialled with TLS. Optional.
+	Relay func(ctx context.Context, node string) (net.Conn, error)
 }
 
 // Conn is a session on one node. It is safe for concurrent use.
@@ -54,21 +59,43 @@ type Conn struct {
 
 // nodeDialer sends every connection of a session to one address, whatever the node says about itself.
 type nodeDialer struct {
-	address string
-	tls     *tls.Config
-	tcp     net.Dialer
-	// unreachable holds the failure to open a TCP connection, of which the driver keeps only the text.
-	unreachable atomic.Pointer[net.OpError]
+	node  Node
+	login Login
+	tls   *tls.Config
+	// unreachable holds the failure to open a connection, of which the driver keeps only the text.
+	unreachable atomic.Pointer[fault.Error]
 	own         *driverReads
 }
 
 func (d *nodeDialer) DialHost(ctx context.Context, _ *gocql.HostInfo) (*gocql.DialedHost, error) {
-	dialer := tls.Dialer{NetDialer: &d.tcp, Config: d.tls}
-	conn, err := dialer.DialContext(ctx, "tcp", d.address)
-	if failure, ok := errors.AsType[*net.OpError](err); ok && failure.Op == "dial" {
-		d.unreachable.Store(failure)
+	conn, err := d.dialRelay(ctx)
+	if conn == nil && err == nil {
+		conn, err = d.dialTLS(ctx)
 	}
 	return &gocql.DialedHost{Conn: &namedConn{Conn: leveledConn{conn, d.own}}, DisableCoalesce: true}, err
+}
+
+func (d *nodeDialer) dialRelay(ctx context.Context) (net.Conn, error) {
+	if d.login.Relay == nil || d.node.Name == "" {
+		return nil, nil
+	}
+
+	conn, err := d.login.Relay(ctx, d.node.Name)
+	if err != nil {
+		d.unreachable.Store(fault.Wrap(err, fault.Unavailable, reasonBroken, "cannot reach Cassandra at %s through its agent", d.node.Address).
+			Do("check that the node and its agent run"))
+	}
+	return conn, err
+}
+
+func (d *nodeDialer) dialTLS(ctx context.Context) (net.Conn, error) {
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTimeout, Control: d.login.Control}, Config: d.tls}
+	conn, err := dialer.DialContext(ctx, "tcp", d.node.Address)
+	if failure, ok := errors.AsType[*net.OpError](err); ok && failure.Op == "dial" {
+		d.unreachable.Store(fault.Wrap(cmp.Or(errors.Unwrap(failure.Err), failure.Err), fault.Unavailable, reasonBroken,
+			"cannot reach Cassandra at %s", d.node.Address).Do("check that the node runs, and that the controllers can reach its CQL port"))
+	}
+	return conn, err
 }
 
 // Dial logs in to a node.
@@ -95,8 +122,7 @@ func dial(node Node, login Login, own *driverReads) (*Conn, error) {
 		return nil, err
 	}
 	c := gocql.NewCluster(node.Address)
-	dialer := &nodeDialer{address: node.Address, tls: login.TLS(host), own: own,
-		tcp: net.Dialer{Timeout: connectTimeout, Control: login.Control}}
+	dialer := &nodeDialer{node: node, login: login, tls: login.TLS(host), own: own}
 	c.HostDialer = dialer
 	// Cassandra 5.0 starts a password exchange even when the certificate decides.
 	c.Authenticator = gocql.PasswordAuthenticator{Username: login.Role, Password: login.Password}
@@ -108,8 +134,7 @@ func dial(node Node, login Login, own *driverReads) (*Conn, error) {
 	c.Logger = gocql.NewLogger(gocql.LogLevelNone)
 	session, err := c.CreateSession()
 	if failure := dialer.unreachable.Load(); err != nil && failure != nil {
-		return nil, fault.Wrap(cmp.Or(errors.Unwrap(failure.Err), failure.Err), fault.Unavailable, reasonBroken,
-			"cannot reach Cassandra at %s", node.Address).Do("check that the node runs, and that the controllers can reach its CQL port")
+		return nil, failure
 	}
 	if cql.RolesUnreadable(err) {
 		return nil, fault.Wrap(err, fault.Unavailable, reasonBroken, "%s cannot read the role %q", node.Address, login.Role).

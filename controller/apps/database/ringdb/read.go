@@ -31,7 +31,8 @@ func (c *Conn) Members(ctx context.Context) ([]Node, error) {
 			native = peer
 		}
 		if id != (gocql.UUID{}) { // a row without an ID is a remnant of gossip
-			members = append(members, Node{id.String(), datacenter, net.JoinHostPort(native.String(), strconv.Itoa(cmp.Or(port, 9042)))})
+			members = append(members, Node{HostID: id.String(), Datacenter: datacenter,
+				Address: net.JoinHostPort(native.String(), strconv.Itoa(cmp.Or(port, 9042)))})
 		}
 		native, peer = nil, nil
 	}, &id, &datacenter, &peer, &native, &port)
