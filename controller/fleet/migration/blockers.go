@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,9 +47,8 @@ func (d *draft) startBlockers() []Reason {
 			out = append(out, nodeBlocker(m.node, "node-problem", message, remedy))
 		}
 	}
-	if d.Spec.ByRack && d.whyNarrow != "" {
-		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + d.whyNarrow,
-			Remedy: "leave out --by-rack and --whole-racks. They need three racks, and NetworkTopologyStrategy for each keyspace with several replicas"})
+	if why := d.foreseeRacks(d.facts).whyNarrow; d.Spec.ByRack && why != "" {
+		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + why, Remedy: d.rackRemedy()})
 	}
 
 	if len(out) > 0 || d.Secure == nil {
@@ -60,6 +60,22 @@ func (d *draft) startBlockers() []Reason {
 		}
 	}
 	return out
+}
+
+// rackRemedy tells racks that are unsafe from keyspaces that no agent has read.
+func (d *draft) rackRemedy() string {
+	const leaveOut = "leave out --by-rack and --whole-racks"
+	ask := "run `csm cluster health " + resource.Last(d.Spec.Cluster) + " --ask`"
+
+	switch {
+	case !d.picture.LacksKeyspaces(), !d.picture.HasThreeRacks(move.Placed(d.nodes)):
+		return leaveOut + ". They need three racks, and NetworkTopologyStrategy for each keyspace with several replicas"
+	case !d.hasLogins:
+		return ask + " and correct what it names, or " + leaveOut
+	case d.Secure != nil && d.needsRelays():
+		return "the agents need a login for that. So that CSM gives them one first, " + cmp.Or(d.whyNoRelays(d.facts), "upgrade them") + "; or " + leaveOut
+	}
+	return "the agents need a login for that, from `csm cluster secure` or, with TLS, `csm db connect`; then " + ask + ". Or " + leaveOut
 }
 
 // canCatchUp reports whether the agent of a node that is down has reported a file that it can take through the passes.

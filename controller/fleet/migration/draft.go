@@ -180,6 +180,7 @@ func (d *draft) resolve(s Spec) {
 		d.markWeakened(d.facts)
 		d.chooseStages()
 		d.placeStages(d.facts)
+		d.Secure.ThroughAgents = d.needsRelays() && d.whyNoRelays(d.facts) == ""
 	}
 	d.blockers = d.startBlockers()
 }

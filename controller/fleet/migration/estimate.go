@@ -32,6 +32,7 @@ func (r *run) timeRestart(f facts, m *member) {
 
 // describeTime gives the total of a plan, and what it would be at the other pace.
 func (r *run) describeTime(f facts, restarts int) string {
+	f = r.foreseeRacks(f)
 	periods := r.quietPeriodsLeft(f)
 	totalOf := func(rounds int) time.Duration {
 		return time.Duration(rounds)*assumedRestart + time.Duration(periods)*r.Spec.Quiet
@@ -91,6 +92,7 @@ func (r *run) estimate(f facts, waits []Reason) *MigrationEstimate {
 		each, basis = time.Duration(r.TimedMs/int64(r.Timed))*time.Millisecond, "; a restart has taken "
 	}
 
+	f = r.foreseeRacks(f)
 	left := time.Duration(r.roundsLeft(f, f.widthOf(r.Spec)))*each + time.Duration(r.quietPeriodsLeft(f))*r.Spec.Quiet
 	if slices.ContainsFunc(waits, isQuietPeriod) {
 		left -= time.Duration(r.Listed-r.Watched) * time.Millisecond
@@ -131,12 +133,12 @@ func (r *run) waitsForReplicas(f facts, pass int) bool {
 	return f.hasWeakAuth && !r.replicatesBefore(pass) && r.usesLogins(f, pass)
 }
 
-// replicatesBefore foresees whether the run will have replicated system_auth when a pass begins. That needs TLS on each CQL port.
+// replicatesBefore foresees whether the run will have replicated system_auth when a pass begins.
 func (r *run) replicatesBefore(pass int) bool {
-	from := max(pass-1, 0)
-	return r.Secure != nil && r.Secure.runs(StageReplication) && !r.anyDiffers(from, from, func(a, _ settings) bool {
-		return !a.Client.AcceptsTLS()
-	})
+	if r.Secure == nil || !r.Secure.runs(StageReplication) {
+		return false
+	}
+	return pass > 0 && r.reachesRoles(pass-1)
 }
 
 // countRounds foresees fillPlaces for one pass, if all restarts take the same time. Canaries and pods restart singly.

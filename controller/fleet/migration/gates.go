@@ -75,6 +75,8 @@ var gates = []gate{
 	{at: beforeRestart | beforePatch, judge: step.closedWindow},
 	{at: beforePass | beforeEdit | beforeRetire, judge: step.oldAnswers, isLast: true},
 	{at: beforeRestart | beforePatch, judge: step.unhealthyRing, ofRing: true, isLast: true},
+	{at: beforeRestart | beforePatch, judge: step.unreadKeyspaces, ofRing: true, isLast: true},
+	{at: beforeRestart | beforePatch, judge: step.lostLogins, ofRing: true, isLast: true},
 	{at: beforeRestart, judge: step.pendingHints, ofRing: true, isLast: true},
 	{at: beforeRestart | beforePatch, judge: step.runningRepairs, ofRing: true, isLast: true},
 }

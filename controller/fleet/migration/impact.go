@@ -59,6 +59,12 @@ func (r *run) describeRestarts(f facts, restarts int) string {
 
 // paceNotes says what will hold the restarts, or what they cannot wait for.
 func (r *run) paceNotes(f facts) (notes []string) {
+	if r.beginsWithRoles(f) && r.Secure.runs(StageReplication) {
+		notes = append(notes, "CSM first replicates and repairs system_auth, and writes the roles")
+	} else if r.beginsWithRoles(f) {
+		notes = append(notes, "CSM first writes the roles")
+	}
+
 	var down []string
 	for _, n := range f.nodes {
 		if f.isDown(n.Node) {
@@ -76,6 +82,9 @@ func (r *run) paceNotes(f facts) (notes []string) {
 		return notes
 	}
 
+	if r.awaitsKeyspaces(f) {
+		notes = append(notes, "one node at a time if the keyspaces, which no agent has read yet, cannot lose a rack")
+	}
 	for pass := 1; pass <= r.Spec.lastPass(); pass++ {
 		if r.needsPass(pass) && r.waitsForReplicas(f, pass) {
 			notes = append(notes, "one node at a time while logins are on and system_auth lacks three replicas by rack in each data centre")

@@ -49,6 +49,12 @@ func (r *run) outages(f facts, p MigrationPlan) (out []string) {
 		add(text)
 	}
 
+	if r.awaitsKeyspaces(f) && len(restarting) > 0 {
+		add("unknown until the agents have their login and read the keyspaces; CSM then waits for you before a restart " +
+			"that would fail queries or logins")
+		return out
+	}
+
 	for _, text := range f.picture.DataOutages(restarting) {
 		add(text)
 	}
@@ -74,17 +80,21 @@ func (r *run) loginOutages(f facts) func(m *member, pass int) string {
 			return ""
 		}
 
-		picture, n := f.picture, f.node(m.node)
+		picture := f.picture
 		if isReplicated[pass] {
 			picture = replicated
 		}
-
-		level := ""
-		if s := cmp.Or(r.settingsAt(m, pass), runningSettings(n)); s != nil {
-			level = s.AuthReads
-		}
-		return picture.LoginOutage(m.node, ring.RoleReadLevel(level, n.Version))
+		return picture.LoginOutage(m.node, r.roleReadLevel(f, m, pass))
 	}
+}
+
+// roleReadLevel returns the level at which a member reads roles after a pass.
+func (r *run) roleReadLevel(f facts, m *member, pass int) string {
+	level, n := "", f.node(m.node)
+	if s := cmp.Or(r.settingsAt(m, pass), runningSettings(n)); s != nil {
+		level = s.AuthReads
+	}
+	return ring.RoleReadLevel(level, n.Version)
 }
 
 func (f facts) datacenterName(m *member) string {

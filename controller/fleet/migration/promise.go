@@ -14,12 +14,17 @@ import (
 // A promise has the losses of data that the plan has named, each as a keyspace and a level.
 type promise struct {
 	Named []string `json:",omitempty"`
+	// NeedsKeyspaces is true if the plan knew none, and has said that the run checks them before it restarts a node.
+	NeedsKeyspaces bool `json:",omitempty"`
 }
 
 // newPromise returns nil if the plan has called its outage unknown.
 func (r *run) newPromise(f facts) *promise {
 	if !f.asksRing {
 		return nil
+	}
+	if r.awaitsKeyspaces(f) {
+		return &promise{NeedsKeyspaces: true}
 	}
 
 	p := &promise{}
@@ -75,11 +80,79 @@ func (s step) unnamedOutages() []Reason {
 	return nil
 }
 
-// giveUpPromise reports whether the run had to. It then holds for no further keyspace.
-func (r *run) giveUpPromise(f facts) bool {
-	isBroken := slices.ContainsFunc(r.members, func(m *member) bool { return r.unnamedLoss(f, m) != "" })
-	if isBroken {
-		r.Promise = nil
+// whyUnchecked says why the run cannot check the restart of a member as its plan has said, or returns "".
+func (r *run) whyUnchecked(f facts, m *member) string {
+	if r.Promise == nil || !r.Promise.NeedsKeyspaces || !r.judgesOutageOf(f, m) {
+		return ""
 	}
-	return isBroken
+	if unknown := f.picture.LostWithout(m.node).Unknown; len(unknown) > 0 {
+		return unknown[0]
+	}
+	return ""
+}
+
+// judgesOutageOf is false before the roles too, because the replicas and the agents' login are yet to come.
+func (r *run) judgesOutageOf(f facts, m *member) bool {
+	return !r.Back && !f.isInSmallDatacenter(m.node) && !r.beginsWithRoles(f)
+}
+
+// unreadKeyspaces holds the restarts until an agent has used its new login.
+func (s step) unreadKeyspaces() []Reason {
+	for _, m := range s.subjects {
+		if why := s.whyUnchecked(s.facts, m); why != "" {
+			return []Reason{{Code: "outage-unknown", Message: "CSM cannot tell yet whether a restart is an outage: " + why,
+				Remedy: "the agents try again; to go on without this check, run `csm migration resume --reason ...`"}}
+		}
+	}
+	return nil
+}
+
+// namesLoginOutage reports whether a plan with these passes says that logins can fail outside the small data centres.
+func (r *run) namesLoginOutage(f facts, passes []PlannedPass) bool {
+	outage := r.loginOutages(f)
+	for _, pass := range passes {
+		for _, n := range pass.Nodes {
+			if !n.NoRestart && !f.isInSmallDatacenter(n.Node) && outage(r.member(n.Node), pass.Number) != "" {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// stopsLogins reports whether the restart of a member would break the plan's word on logins.
+func (r *run) stopsLogins(f facts, m *member) bool {
+	if !r.KeepsLogins || !r.judgesOutageOf(f, m) {
+		return false
+	}
+	return r.usesLogins(f, r.Level) && f.picture.LoginOutage(m.node, r.roleReadLevel(f, m, r.Level)) != ""
+}
+
+// lostLogins needs new answers, because the run itself may just have changed the replication.
+func (s step) lostLogins() []Reason {
+	for _, m := range s.subjects {
+		if s.stopsLogins(s.facts, m) {
+			return []Reason{{Code: "outage-unplanned", NeedsPerson: true,
+				Message: fmt.Sprintf("logins can fail while %s restarts, and the plan has not named that", resource.Last(m.node)),
+				Remedy: "give system_auth three replicas in each data centre and repair it, " +
+					"or run `csm migration resume --reason ...` to accept the outage"}}
+		}
+	}
+	return nil
+}
+
+// giveUpPromise reports whether the run had to. It gives up data or logins, in the order of the gates, so that the operator
+// accepts only what a wait has named.
+func (r *run) giveUpPromise(f facts) bool {
+	losesData := func(m *member) bool { return r.unnamedLoss(f, m) != "" || r.whyUnchecked(f, m) != "" }
+
+	switch {
+	case slices.ContainsFunc(r.members, losesData):
+		r.Promise = nil
+	case slices.ContainsFunc(r.members, func(m *member) bool { return r.stopsLogins(f, m) }):
+		r.KeepsLogins = false
+	default:
+		return false
+	}
+	return true
 }

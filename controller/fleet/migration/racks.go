@@ -52,11 +52,15 @@ func (f *facts) readPicture(ctx context.Context, q state.Querier, cluster string
 		data = data.WithoutLogins()
 	}
 
-	f.width, f.whyNarrow = ring.RackWidth, data.WhyOneByOne(move.Placed(f.nodes))
+	f.judgeRacks(data)
+	return nil
+}
+
+func (f *facts) judgeRacks(p ring.Picture) {
+	f.width, f.whyNarrow = ring.RackWidth, p.WhyOneByOne(move.Placed(f.nodes))
 	if f.whyNarrow != "" {
 		f.width = 1
 	}
-	return nil
 }
 
 // placeNodes gives each node the place that the ring has for it. Its own agent may be old, or have started beside a stopped Cassandra.

@@ -66,10 +66,9 @@ func (r *run) lacksRoles() bool {
 	return r.Secure != nil && !r.Back && !r.Secure.RolesWritten && len(r.roleStages()) > 0
 }
 
-// rolesDue reports whether the roles come next. They do as soon as all nodes accept TLS from the controllers.
+// rolesDue reports whether the roles come next. They do as soon as the controllers can log in to all nodes.
 func (r *run) rolesDue() bool {
-	return r.lacksRoles() && !r.passInProgress() &&
-		!slices.ContainsFunc(r.members, func(m *member) bool { return !r.settingsAt(m, r.Level).Client.AcceptsTLS() })
+	return r.lacksRoles() && !r.passInProgress() && r.reachesRoles(r.Level)
 }
 
 // SetLogins does the work on roles that is due, and records it.
@@ -150,9 +149,16 @@ func applyRoles(a *state.Apply, c *clusterv1.RecordMigrationRoles) (*clusterv1.M
 	a.Touch(state.Updated, r.name)
 	a.Record(rolesSet.On(r.name).With("roles", strings.Join(c.Created, " ")).
 		With("retired", strconv.FormatBool(c.Finished && s.runs(StageRetire))))
+	areFirst := !s.RolesWritten
 	s.RolesWritten, s.RolesFinished, r.Progress = true, s.RolesFinished || c.Finished, a.Now.UnixMilli()
 	s.Created, s.Covered = union(s.Created, c.Created, maxCreated), union(s.Covered, c.Covered, maxCovered)
-	return r.advanceAndStore(a, func(facts) error { return nil })
+
+	return r.advanceAndStore(a, func(f facts) error {
+		if f.asksRing && f.hasLogins && areFirst { // earlier answers lack the new replicas, or the agents' login
+			r.requestHealth(f)
+		}
+		return nil
+	})
 }
 
 // TakeOver lets the actor send the passwords from now on.

@@ -65,6 +65,8 @@ type run struct {
 	Excused []string `json:",omitempty"`
 	// Promise is nil if the plan has made none, or the operator has accepted any outage of data.
 	Promise *promise `json:",omitempty"`
+	// KeepsLogins is true if the plan has named no outage of logins, and the operator has not accepted one.
+	KeepsLogins bool `json:",omitempty"`
 	// Secure is nil unless the goal is Secure.
 	Secure *securing `json:",omitempty"`
 }
@@ -99,6 +101,8 @@ type securing struct {
 	Alone bool
 	// Stepwise is true if the run has optional stages, and the links used TLS at its start.
 	Stepwise bool `json:",omitempty"`
+	// ThroughAgents is true if the controllers reach the nodes without TLS through their agents, so that the roles come first.
+	ThroughAgents bool `json:",omitempty"`
 	// Created and Covered are as in RecordMigrationRoles.
 	Created, Covered []string
 	// Canaries lists the data centres whose watch on a canary has begun, and Cleared those where it has lasted the quiet period.
@@ -202,7 +206,7 @@ func (r *run) targetOf(m *member) *agentv1.MigrationTarget {
 	if r.Ended != 0 {
 		return nil
 	}
-	t := &agentv1.MigrationTarget{Handshake: r.Handshake, Look: m.Look, Watch: r.Watching}
+	t := &agentv1.MigrationTarget{Handshake: r.Handshake, Look: m.Look, Watch: r.Watching, Relay: r.mayRelay(m)}
 	if r.Secure != nil && r.Secure.Proving && !r.Back {
 		t.Attempts = r.attempts()
 	}

@@ -185,11 +185,21 @@ func (r *run) describeProgress(ctx context.Context, q state.Querier, now time.Ti
 	return cmp.Or(err, podsErr, proofsErr, *f.clientsErr)
 }
 
+// awaitsFirstPass reports whether securing has begun no pass, as while it waits for the passwords of a ring with logins.
+func (r *run) awaitsFirstPass() bool {
+	if r.Back || r.Level > 0 {
+		return false
+	}
+	return r.firstPass() > 0 && r.Secure != nil
+}
+
 func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {
 	v := MigrationNode{Node: n.Node, Datacenter: n.Datacenter, Rack: n.Rack, Phase: "preparing"}
 	switch phase := phaseOf(m, n); {
 	case f.isRestarting(m):
 		v.Phase, v.Detail = "restarting", n.Migration.GetDetail()
+	case m.Done && r.awaitsFirstPass():
+		v.Phase = "pending"
 	case m.Done && !r.Turning:
 		v.Phase = "done"
 	case f.isPod(m.node) && r.isReplacing(f, m):

@@ -51,6 +51,17 @@ func (p Picture) WithoutLogins() Picture {
 	return p
 }
 
+// LacksKeyspaces reports whether no agent has read the keyspaces, not even for the summary of release 1.1.
+func (p Picture) LacksKeyspaces() bool {
+	return len(p.Keyspaces) == 0 && (p.summary == nil || p.summary.replicas == 0)
+}
+
+// WithoutKeyspaces returns the picture with only the members, for a caller that judges the keyspaces later.
+func (p Picture) WithoutKeyspaces() Picture {
+	p.Ring = p.roster.ring
+	return p
+}
+
 // WhyOneByOne says why several nodes of a rack must not change at once, or returns "".
 func (p Picture) WhyOneByOne(nodes []Node) string {
 	if p.summary != nil {
