@@ -95,7 +95,7 @@ func (r *run) describeStages() (out []SecureStage) {
 		}
 		out = append(out, v)
 	}
-	return out
+	return r.inOrderOfWork(out)
 }
 
 func (r *run) secureProgress() *SecureProgress {

@@ -41,7 +41,10 @@ func (d *draft) advise(p MigrationPlan) advice {
 	for _, m := range d.members {
 		d.warnOfNode(m, &a)
 	}
-	if blind := blindNodes(d.facts, true); len(blind) > 0 {
+	d.adviseOnRoles(&a)
+	if blind := blindNodes(d.facts, true); len(blind) > 0 && d.awaitsKeyspaces(d.facts) {
+		a.warn("the list of clients is incomplete until the agents have their login")
+	} else if len(blind) > 0 {
 		a.warn("the list of clients is incomplete: %s", blind[0].Message)
 	}
 
@@ -96,9 +99,6 @@ func (d *draft) warnOfCertificates(a *advice) {
 			continue
 		}
 
-		if m.Origin.HasLogins() && !d.Secure.Alone {
-			a.warn("CSM can replicate system_auth only after the nodes accept TLS; with fewer than three replicas, logins fail during that pass")
-		}
 		if d.signer != "" {
 			a.warn("the first restarts wait until %[1]s has signed for the CQL ports, and clients must trust its root; "+
 				"after the start, `csm ca orders %[1]s` shows the requests", resource.Last(d.signer))
