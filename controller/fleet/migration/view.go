@@ -172,6 +172,12 @@ func (r *run) describeProgress(ctx context.Context, q state.Querier, now time.Ti
 			}
 		}
 	}
+	if r.awaitsFirstPass() {
+		for i := range v.Nodes {
+			v.Nodes[i].Phase = "pending"
+		}
+	}
+
 	plaintext, err := ring.PlaintextClients(ctx, q, r.Spec.Cluster)
 	v.PlaintextClients = append(v.PlaintextClients, r.recentClients(plaintext, nil)...)
 
@@ -185,12 +191,14 @@ func (r *run) describeProgress(ctx context.Context, q state.Querier, now time.Ti
 	return cmp.Or(err, podsErr, proofsErr, *f.clientsErr)
 }
 
-// awaitsFirstPass reports whether securing has begun no pass, as while it waits for the passwords of a ring with logins.
+// awaitsFirstPass reports whether the run has passes and has begun none, as while it waits for the passwords of a ring with logins.
 func (r *run) awaitsFirstPass() bool {
-	if r.Back || r.Level > 0 {
+	if r.Back || r.Level > 0 || r.passInProgress() {
 		return false
 	}
-	return r.firstPass() > 0 && r.Secure != nil
+
+	_, more := r.nextLevel()
+	return more && r.firstPass() > 0
 }
 
 func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {
@@ -198,8 +206,6 @@ func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {
 	switch phase := phaseOf(m, n); {
 	case f.isRestarting(m):
 		v.Phase, v.Detail = "restarting", n.Migration.GetDetail()
-	case m.Done && r.awaitsFirstPass():
-		v.Phase = "pending"
 	case m.Done && !r.Turning:
 		v.Phase = "done"
 	case f.isPod(m.node) && r.isReplacing(f, m):
