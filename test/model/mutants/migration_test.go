@@ -178,7 +178,7 @@ var migrationMutants = []mutant{
 	neverFalse(migrationPlan, "!d.judgesEachRestart"),
 	neverTrue(migrationBlockers, "!tlschange.Same(file, runningSettings(n))"),
 	neverTrue(migrationBlockers, "!known || version.Before(safeLoginsRelease)"),
-	neverTrue(migrationBlockers, `d.Spec.ByRack && d.whyNarrow != ""`),
+	neverTrue(migrationBlockers, `d.Spec.ByRack && why != ""`),
 	neverTrue(migrationBlockers, "!file.Access.Known()"),
 	neverTrue(migrationBlockers, "isForeign && needsOurs"),
 	neverTrue(migrationBlockers, "file.HasLogins() && file.Authenticator != tlschange.Passwords"),

@@ -82,7 +82,8 @@ func (w *world) refuses(s tlschange.Settings, attempt string) bool {
 
 // writeRoles does what the migration asks for, with no check of its own.
 func (w *world) writeRoles(_ context.Context, work migration.RoleWork) (covered []string, _ error) {
-	if !slices.ContainsFunc(w.runningHosts(), func(h *host) bool { return h.running.Client.Enabled }) {
+	isReached := func(h *host) bool { return h.running.Client.Enabled || h.running.HasLogins() } // the second through its agent
+	if !slices.ContainsFunc(w.runningHosts(), isReached) {
 		return nil, fault.New(fault.Unavailable, "ring-unreachable", "no node accepts TLS")
 	}
 	if w.isFrozen {

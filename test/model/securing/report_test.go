@@ -55,7 +55,7 @@ func (w *world) report(h *host) {
 	inst := instanceFacts(h)
 	inst.Health, inst.Clients = a.health.facts, a.health.clients
 	inst.Migration = a.runner.Facts()
-	inst.Migration.IsSeed = slices.Contains(w.seeds, h.name)
+	inst.Migration.IsSeed, inst.Migration.CanRelay = slices.Contains(w.seeds, h.name), true
 	inst.Migration.Guard, inst.Migration.Doors, inst.Migration.Links = a.guard.Facts(), w.doorFacts(h), a.health.links
 
 	r := fleet.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: agentFacts(h), Instance: inst}
