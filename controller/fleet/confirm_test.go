@@ -1,6 +1,7 @@
 package fleet_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -197,5 +198,36 @@ func TestAHostIsRebuiltUnderTheHostIDThatItHad(t *testing.T) {
 	s := w.spec(w.token("n3", joining.TokenSpec{Rejoin: true}), "the new key of n3")
 	if _, err := w.Join(ctx, s); err != nil { // its Cassandra is stopped, its peers still know its host id
 		t.Error(err)
+	}
+}
+
+func TestThePeersConfirmANodeWithTwoAddressesByOne(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		addresses []string
+		doubt     string
+	}{
+		"a private one":           {[]string{"10.0.0.3", "192.168.0.3"}, ""},
+		"that of another member":  {[]string{"10.0.0.3", "10.0.0.4"}, "belongs to another member"},
+		"none that the peers see": {[]string{"10.0.0.9", "192.168.0.3"}, "known to the gossip of 0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			nodes := w.ring("n1", "n2")
+			nodes["n1"].sees(1, 1, 2, 3, 4)
+			nodes["n2"].sees(2, 1, 2, 3, 4)
+
+			s := w.spec(w.token("n3", joining.TokenSpec{Names: nodenames.Names{IPs: c.addresses}}), "key of n3")
+			s.Instance = running(3)
+			s.Instance.ClusterName = "ring"
+
+			_, err := w.Join(ctx, s)
+			if c.doubt == "" && err != nil {
+				t.Errorf("got %v, want a join", err)
+			}
+			if c.doubt != "" && !strings.Contains(fmt.Sprint(err), c.doubt) {
+				t.Errorf("got %v, want the doubt %q", err, c.doubt)
+			}
+		})
 	}
 }

@@ -31,12 +31,15 @@ type newcomer struct {
 	asked  []string
 	seenBy map[string]int
 	held   map[string]ring.Peer
+	// needsOneAddress is false before release 1.2, when the peers had to know each address.
+	needsOneAddress bool
 }
 
 // confirm returns how the join was confirmed, or the doubts that an operator must decide on. It is pure.
 //
 // The token alone decides if fewer than two nodes report a view of the ring. It also decides if Cassandra has not
-// started yet and no member has its address, because no peer can know such a node.
+// started yet and no member has its address, because no peer can know such a node. Gossip has one address for each
+// member, so the token also decides on the others, such as a private one, unless another member has them.
 func (n newcomer) confirm() (confirmation string, doubts []string) {
 	if len(n.asked) < nodenames.EnoughPeers {
 		return fmt.Sprintf("by the token alone: %d peers can be asked, %d are needed", len(n.asked), nodenames.EnoughPeers), nil
@@ -50,7 +53,7 @@ func (n newcomer) confirm() (confirmation string, doubts []string) {
 		case n.running && k < nodenames.EnoughPeers && other:
 			doubts = append(doubts,
 				fmt.Sprintf("%s belongs to another member of the ring (host id %s), as the gossip of enrolled peers says", i, held.HostID))
-		case n.running && k < nodenames.EnoughPeers:
+		case n.running && k < nodenames.EnoughPeers && !n.isSeen():
 			doubts = append(doubts,
 				fmt.Sprintf("%s is known to the gossip of %d enrolled peers, %d are needed", i, k, nodenames.EnoughPeers))
 		case !n.running && other:
@@ -63,6 +66,12 @@ func (n newcomer) confirm() (confirmation string, doubts []string) {
 		return "by the gossip of " + strings.Join(shortNames(n.asked), ", "), doubts
 	}
 	return "by the token alone: its Cassandra has not run yet, and no peer sees another one there", doubts
+}
+
+// isSeen reports whether enough peers see the newcomer at one of its addresses.
+func (n newcomer) isSeen() bool {
+	isKnown := func(address string) bool { return !isLoopback(address) && n.seenBy[address] >= nodenames.EnoughPeers }
+	return n.needsOneAddress && slices.ContainsFunc(n.addresses, isKnown)
 }
 
 // isMember reports whether a member at one of the newcomer's addresses is the newcomer itself.
@@ -93,6 +102,9 @@ func shortNames(names []string) (out []string) {
 // newcomerOf reads the facts about a node that joins with a token.
 func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names nodenames.Names, i *agentv1.InstanceFacts) (n newcomer, err error) {
 	n = newcomer{addresses: names.IPs, running: i.Running, hostID: i.HostId, seenBy: map[string]int{}, held: map[string]ring.Peer{}}
+	if n.needsOneAddress, err = state.InForce(ctx, q, state.Release12); err != nil {
+		return n, err
+	}
 	if n.formerID, err = ring.HostIDOf(ctx, q, t.node); err != nil {
 		return n, err
 	}
