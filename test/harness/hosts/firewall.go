@@ -3,7 +3,9 @@
 package hosts
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"strings"
 )
@@ -31,9 +33,10 @@ func (k Kind) translate() error {
 		return nil
 	}
 
-	// A redirect would send a host to the private address of its peer.
-	for name, value := range map[string]string{"ip_forward": "1", "conf/all/send_redirects": "0", "conf/br0/send_redirects": "0"} {
-		if err := os.WriteFile("/proc/sys/net/ipv4/"+name, []byte(value), 0o644); err != nil {
+	// A redirect would send a host to the private address of its peer. A bridge that translates would keep the packet from the router.
+	for name, value := range map[string]string{"ipv4/ip_forward": "1", "ipv4/conf/all/send_redirects": "0", "ipv4/conf/br0/send_redirects": "0",
+		"bridge/bridge-nf-call-iptables": "0"} {
+		if err := os.WriteFile("/proc/sys/net/"+name, []byte(value), 0o644); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("become a router: %w", err)
 		}
 	}

@@ -146,7 +146,7 @@ func (r *Ring) factor() (f Factor) {
 // Answers reports whether a coordinator in a data centre can read a range at a level now: ConsistencyLevel.blockFor of
 // the live replicas, one of them full.
 func (r *Ring) Answers(x Range, level cql.Consistency, dc string) bool {
-	local := level == cql.LocalQuorum
+	local := level == cql.LocalQuorum || level == cql.LocalOne
 	live, full := 0, 0
 	for _, p := range x.replicas {
 		if n := r.Nodes[p.node]; !n.Down && (!local || n.DC == dc) {
@@ -162,6 +162,9 @@ func (r *Ring) Answers(x Range, level cql.Consistency, dc string) bool {
 	}
 	if level != cql.All {
 		wanted = wanted/2 + 1
+	}
+	if level == cql.LocalOne {
+		wanted = 1
 	}
 	return live >= wanted && full > 0
 }

@@ -49,7 +49,6 @@ type agent struct {
 	hook       chan<- error
 	hookEnded  chan struct{}
 
-	store  store
 	health health
 	sent   []byte
 }
@@ -109,7 +108,9 @@ func (w *world) enrol(h *host, token string) {
 	w.startAgent(h)
 }
 
-func namesOf(h *host) nodenames.Names { return nodenames.Names{IPs: []string{h.address()}} }
+func namesOf(h *host) nodenames.Names {
+	return nodenames.Names{IPs: slices.Compact([]string{h.address(), h.listenAddress()})}
+}
 
 func (w *world) startAgent(h *host) {
 	a, dir := h.agent, filepath.Join(h.dir, "state")
@@ -121,7 +122,7 @@ func (w *world) startAgent(h *host) {
 	}
 
 	a.runner = restart.Open(restart.Options{Site: site, Host: helper{site, w, h}, Dir: dir, Logger: slog.New(slog.DiscardHandler),
-		Wake: func() { a.hookEnded <- struct{}{} }, HasInstalled: func(string) bool { return a.hasStore() }})
+		Wake: func() { a.hookEnded <- struct{}{} }, HasInstalled: func(string) bool { return h.isKnown() }})
 
 	var err error
 	a.guard, err = guard.Open(a.runner, a.UID, false)
@@ -163,7 +164,7 @@ func (w *world) runAgent(h *host) {
 	}
 
 	for range 4 {
-		w.tendStore(h)
+		w.tendStores(h)
 		before := a.runner.Facts().Phase
 		if !w.tendConfig(h) && a.runner.Facts().Phase == before {
 			break
@@ -180,8 +181,7 @@ func (w *world) isAtRest(h *host) bool {
 	a := h.agent
 	hasNews := a.stream == "" || a.target == nil || a.file == nil || len(a.signals.C()) > 0
 
-	stores := a.target.GetStores()
-	isMoving := a.store.claim != "" || len(stores) > 0 && stores[0].Generation > a.store.generation
+	isMoving := h.isMoving() || !hasNews && h.isBehind()
 	isStepping := a.runner.Poll() > 0 && a.runner.Step.Phase != agentv1.StepPhase_STEP_PHASE_READY && h.startIn == 0
 
 	return !hasNews && !isMoving && !isStepping && !w.isCheckDue(h)
@@ -237,8 +237,8 @@ func (w *world) tendConfig(h *host) (changed bool) {
 	if a.target.GetFrozen().GetActive() {
 		v.Held = errors.New("frozen")
 	}
-	if usesTLS(*a.file.Settings()) && (!a.hasStore() || a.store.claim != "") {
-		v.Stores = "store node is not ready"
+	if !h.hasStores(a.file) || h.isMoving() {
+		v.Stores = "a store is not ready"
 	}
 
 	changed = a.runner.Advance(w.ctx, v)

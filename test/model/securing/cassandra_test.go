@@ -4,7 +4,6 @@ package securing
 
 import (
 	"fmt"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,6 +24,9 @@ type host struct {
 	number int
 	dir    string
 	agent  *agent
+	// stores has the keystores by their paths.
+	stores       map[string]*store
+	isTranslated bool
 
 	// running is nil while Cassandra is down. startedWith is the cassandra.yaml that it last started with.
 	running     *tlschange.Settings
@@ -60,10 +62,6 @@ type restartOrder struct {
 	before tlschange.Settings
 }
 
-func (h *host) addressBytes() []byte { return []byte{10, 0, byte(1 + h.number>>8), byte(h.number)} }
-
-func (h *host) address() string { return netip.AddrFrom4([4]byte(h.addressBytes())).String() }
-
 func (h *host) hostID() []byte { return append(make([]byte, 14), byte(h.number>>8), byte(h.number)) }
 
 func (h *host) config() string { return filepath.Join(h.dir, "cassandra.yaml") }
@@ -72,24 +70,20 @@ func (h *host) readOptions() cassandra.Options {
 	return cassandra.Options{Roots: []string{filepath.Join(h.dir, "tls")}, Proc: filepath.Join(h.dir, "tls"), WorkDir: h.dir}
 }
 
-// stockYAML returns a cassandra.yaml without TLS.
-func stockYAML(authenticator string) string {
-	return "cluster_name: ring\nlisten_address: ADDRESS\nrpc_address: ADDRESS\nauthenticator: " + authenticator + "\n"
-}
-
 // template returns a file of the host without its own address and folder.
 func (h *host) template(yaml string) string {
-	return strings.NewReplacer(h.dir, "FOLDER", h.address()+"\n", "ADDRESS\n").Replace(yaml)
+	return strings.NewReplacer(h.dir, "FOLDER", h.listenAddress()+"\n", "PRIVATE\n", h.address()+"\n", "ADDRESS\n").Replace(yaml)
 }
 
 func (w *world) newHost(name, datacenter, rack, template string) *host {
 	w.numbered++
-	h := &host{name: name, datacenter: datacenter, rack: rack, number: w.numbered, dir: filepath.Join(w.dir, fmt.Sprint("host", w.numbered))}
+	h := &host{name: name, datacenter: datacenter, rack: rack, number: w.numbered, dir: filepath.Join(w.dir, fmt.Sprint("host", w.numbered)),
+		stores: map[string]*store{}, isTranslated: w.isTranslated}
 
 	w.must(os.MkdirAll(filepath.Join(h.dir, "tls"), 0o700))
 	w.must(os.WriteFile(filepath.Join(h.dir, "hook"), []byte("#!/bin/sh\n"), 0o700))
 	w.must(os.WriteFile(filepath.Join(h.dir, tlschange.EnvFile), nil, 0o600))
-	w.writeYAML(h, strings.NewReplacer("FOLDER", h.dir, "ADDRESS", h.address()).Replace(template))
+	w.writeYAML(h, strings.NewReplacer("FOLDER", h.dir, "ADDRESS", h.address(), "PRIVATE", h.listenAddress()).Replace(template))
 
 	h.firstYAML = w.readYAML(h)
 	w.hosts = append(w.hosts, h)
@@ -137,10 +131,13 @@ func (w *world) stop(h *host) {
 
 // start starts Cassandra with its file. It stays down if the file names stores that do not exist, or if a new node reaches no peer.
 func (w *world) start(h *host) {
-	settings := w.parseYAML(h).Settings()
-	reaches := func(peer *host) bool { return canLink(&host{running: settings}, peer) }
+	file := w.parseYAML(h)
+	settings := file.Settings()
+	reaches := func(peer *host) bool {
+		return canLink(&host{datacenter: h.datacenter, rack: h.rack, running: settings}, peer)
+	}
 	cannotJoin := h.agent != nil && h.starts == 0 && len(w.members()) > 0 && !slices.ContainsFunc(w.hosts, reaches)
-	if cannotJoin || h.isKeptDown || usesTLS(*settings) && !h.agent.hasStore() {
+	if cannotJoin || h.isKeptDown || !h.hasStores(file) {
 		return
 	}
 
@@ -201,26 +198,41 @@ func (w *world) runCassandra(h *host) {
 	h.agent.endHook(nil)
 }
 
-func usesTLS(s tlschange.Settings) bool {
-	return s.Internode.Mode != "none" || s.Internode.Optional || s.Client.Enabled
+// encrypts reports whether a node wants TLS on its link with another.
+func encrypts(h, peer *host) bool {
+	isRemote := h.datacenter != peer.datacenter
+	return map[string]bool{"all": true, "dc": isRemote, "rack": isRemote || h.rack != peer.rack}[h.running.Internode.Mode]
 }
 
 // canDial says what Cassandra does when one node opens a link to another.
-func canDial(from, to tlschange.Internode) bool {
-	if from.Mode != "all" {
-		return to.Mode != "all" || to.Optional
+func canDial(from, to *host) bool {
+	own, other := from.running.Internode, to.running.Internode
+	if !encrypts(from, to) {
+		return !encrypts(to, from) || other.Optional
 	}
 
-	acceptsTLS := to.Mode == "all" || to.Optional
-	sharesCA := from.Peers <= to.Peers+1 && to.Peers <= from.Peers+1
-	return acceptsTLS && sharesCA
+	sharesCA := own.Peers <= other.Peers+1 && other.Peers <= own.Peers+1
+	return other.AcceptsTLS() && sharesCA
 }
 
 func canLink(a, b *host) bool {
 	if a.running == nil || b.running == nil {
 		return false
 	}
-	return a == b || canDial(a.running.Internode, b.running.Internode) && canDial(b.running.Internode, a.running.Internode)
+	return a == b || canDial(a, b) && canDial(b, a)
+}
+
+// A linkKind is shared by running nodes that link with the same others.
+type linkKind struct {
+	tlschange.Internode
+	datacenter, rack string
+}
+
+func (w *world) linkKindOf(h *host) linkKind {
+	if w.links == "dc" || w.links == "rack" {
+		return linkKind{h.running.Internode, h.datacenter, h.rack}
+	}
+	return linkKind{Internode: h.running.Internode}
 }
 
 // members returns the hosts that the ring counts, also those that are down.

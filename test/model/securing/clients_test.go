@@ -18,6 +18,8 @@ import (
 type client struct {
 	number byte
 	hasTLS bool
+	// hasNoWayToCertificate marks a driver that cannot show one.
+	hasCertificate, hasNoWayToCertificate bool
 	// role is empty if the client has no password.
 	role string
 	// usesJMX marks a tool that uses no CQL.
@@ -55,6 +57,8 @@ func (w *world) connects(c *client, s tlschange.Settings) bool {
 	case c.usesJMX:
 		return !s.JVM.GuardJMX
 	case c.hasTLS && !s.Client.Enabled, !c.hasTLS && s.Client.Enabled && !s.Client.Optional:
+		return false
+	case c.hasTLS && !c.hasCertificate && s.Client.ClientAuth == "true":
 		return false
 	}
 	return s.Authenticator == tlschange.NoLogins || w.roles[c.role].canLogIn
@@ -107,7 +111,7 @@ func (w *world) writeRoles(_ context.Context, work migration.RoleWork) (covered 
 		w.judgeRetirement()
 		w.roles[tlschange.DefaultRole] = role{}
 	}
-	w.isConnected = w.isConnected || work.Finish
+	w.isConnected, w.agentsHaveLogin = w.isConnected || work.Finish, w.agentsHaveLogin || work.Connect
 	return slices.Sorted(maps.Keys(w.roles)), nil
 }
 

@@ -144,7 +144,7 @@ func (w *world) backUpAndRestore() {
 		return
 	}
 	w.backup = w.csm.Log.Snapshot(w.t)
-	certified := slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return !h.agent.hasStore() })
+	certified := slices.DeleteFunc(slices.Clone(w.hosts), func(h *host) bool { return !h.isKnown() })
 
 	w.after(time.Minute, func() {
 		w.logf("the controllers are restored")
@@ -157,7 +157,9 @@ func (w *world) backUpAndRestore() {
 		w.csm.Log.Must(w.t, &clusterv1.SettleRestore{})
 
 		for _, h := range w.hosts {
-			h.agent.store.isForgotten = h.agent.store.isForgotten || !slices.Contains(certified, h)
+			for _, s := range h.stores {
+				s.isForgotten = s.isForgotten || !slices.Contains(certified, h)
+			}
 			if h.agent.stream = ""; h.agent.runner != nil {
 				w.observe(h)
 				w.report(h)
@@ -250,7 +252,7 @@ func (w *world) replaceNode() {
 	w.lose(old)
 
 	w.after(time.Minute, func() {
-		token, _, err := w.csm.Joining.Replace(w.ctx, old.agent.Node, namesOf(&host{number: w.numbered + 1}), time.Hour, "sweep", w.actor)
+		token, _, err := w.csm.Joining.Replace(w.ctx, old.agent.Node, namesOf(&host{number: w.numbered + 1, isTranslated: w.isTranslated}), time.Hour, "sweep", w.actor)
 		w.must(err)
 
 		w.after(time.Minute, func() {
@@ -278,7 +280,9 @@ func (w *world) removeNode() {
 
 // addLateClient starts the weakest client that a node still serves.
 func (w *world) addLateClient(isStubborn bool) {
-	for _, c := range []client{{}, {hasTLS: true}, {role: tlschange.DefaultRole}, {hasTLS: true, role: tlschange.DefaultRole}} {
+	const role = tlschange.DefaultRole
+	for _, c := range []client{{}, {hasTLS: true}, {hasTLS: true, hasCertificate: true},
+		{role: role}, {hasTLS: true, role: role}, {hasTLS: true, hasCertificate: true, role: role}} {
 		if w.wantsBack {
 			c.hasTLS = true
 		}

@@ -5,6 +5,7 @@ package securing
 import (
 	"encoding/hex"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
@@ -30,7 +31,7 @@ type operator struct {
 	started int
 	status  migration.Migration
 	// acceptsOutage is true if CSM has told her of an outage, and she has gone on.
-	acceptsOutage bool
+	acceptsOutage, acceptsLoginOutage bool
 	// halts counts how often she has resumed a halted run.
 	halts int
 	// uncalled is since when a wait has needed her without a condition that calls her.
@@ -119,7 +120,10 @@ func (w *world) begin(spec migration.Spec) {
 	w.must(err)
 	w.logf("the operator starts %s", resource.Last(w.status.Name))
 
-	w.acceptsOutage, w.lastRestarted = len(plan.Outages) > 0, nil
+	// An outage that is unknown yet is none: the plan promises to ask first.
+	named := slices.DeleteFunc(slices.Clone(plan.Outages), func(text string) bool { return strings.HasPrefix(text, "unknown until") })
+	w.acceptsOutage, w.lastRestarted = len(named) > 0, nil
+	w.acceptsLoginOutage = slices.ContainsFunc(named, func(text string) bool { return strings.Contains(text, "logins") })
 	w.runs, w.started = append(w.runs, w.status.Name), w.started+1
 	w.readStatus()
 }

@@ -47,7 +47,7 @@ func (w *world) judgeLinks() {
 			}
 		}
 
-		if !slices.ContainsFunc(kinds, func(b *host) bool { return a.running.Internode == b.running.Internode }) {
+		if !slices.ContainsFunc(kinds, func(b *host) bool { return w.linkKindOf(a) == w.linkKindOf(b) }) {
 			kinds = append(kinds, a)
 		}
 	}
@@ -91,6 +91,7 @@ func (w *world) judgeRestart(h *host) {
 		return x.running == nil && x.restart == nil && x.downSince >= h.agent.permitted-startTurns
 	}
 	w.judgeReplicas(h, isNews)
+	w.judgeLogins(h)
 
 	for _, other := range w.members() {
 		if other.running == nil && !isNews(other) {
@@ -189,6 +190,14 @@ func (w *world) judgeDone() {
 		}
 	}
 
+	if c := w.clients[0]; c.hasNoWayToCertificate && !c.isGivenUp {
+		for _, h := range w.runningHosts() {
+			if !w.serves(c, *h.running) {
+				w.failf("the run is done, but %s refuses the application, which has no certificate", h.name)
+			}
+		}
+	}
+
 	if goal == migration.Secure && (w.roles[tlschange.DefaultRole].canLogIn || !w.isReplicated) {
 		w.failf("the run is done, but system_auth has %+v, replicated: %t", w.roles, w.isReplicated)
 	}
@@ -206,7 +215,10 @@ func (w *world) promised() []string {
 		return nil
 	}
 
-	names := []string{tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.ClientTLS, tlschange.ClientCertificates}
+	names := []string{tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.ClientTLS}
+	if !slices.Contains(w.operator.spec.Skip, migration.StageClientCertificates) {
+		names = append(names, tlschange.ClientCertificates)
+	}
 	if goal == migration.Secure {
 		names = append(names, tlschange.LoginsRequired, tlschange.PermissionsChecked, tlschange.AuditLogOn)
 	}

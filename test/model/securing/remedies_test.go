@@ -28,6 +28,9 @@ func remedies() []remedy {
 	return []remedy{
 		{"sends them", func(w *world, _ migration.Reason) { w.retryLater(w.sendLogins()) }},
 		{"again, which grants them", func(w *world, _ migration.Reason) { w.retryLater(w.sendLogins()) }},
+		{"csm cluster adopt", (*world).adopt},
+		{"move it to TLS with a certificate", (*world).giveCertificate},
+		{"has a client certificate; give it one", (*world).giveCertificate},
 		{"move it to TLS", changeClient(func(_ *world, c *client) { c.hasTLS = true })},
 		{"move it back to plaintext", changeClient(func(_ *world, c *client) { c.hasTLS = false })},
 		{"then allow it", (*world).givePasswordAndAllow},
@@ -59,7 +62,7 @@ func (w *world) followRemedies(waits []migration.Reason, isCalled func() bool) {
 		if !isCalled() {
 			return
 		}
-		if all[at].do(w, x); x.Except == "" { // she looks at all clients at once
+		if all[at].do(w, x); x.Except == "" || !w.isLive() { // she looks at all clients at once
 			return
 		}
 	}
@@ -109,6 +112,24 @@ func changeClient(change func(*world, *client)) func(*world, migration.Reason) {
 	}
 }
 
+// giveCertificate chooses the other goal for a client that cannot show one, if the wait offers that.
+func (w *world) giveCertificate(x migration.Reason) {
+	c := w.clientOf(x)
+	_, offer, isOffered := strings.Cut(x.Remedy, "--skip ")
+
+	switch {
+	case c.hasNoWayToCertificate && isOffered:
+		w.operator.spec.Skip = strings.Split(strings.Fields(offer)[0], ",")
+		w.set(migration.Abort)
+	case c.hasNoWayToCertificate:
+		w.allow(x)
+	case c.hasCertificate && c.hasTLS: // Cassandra does not show it, so she confirms it. That is no consent to its loss.
+		w.send(&clusterv1.SetMigration{Verb: migration.Resume, AllowClients: []string{x.Except}})
+	default:
+		changeClient(func(_ *world, c *client) { c.hasTLS, c.hasCertificate = true, true })(w, x)
+	}
+}
+
 // givePassword is `csm cluster secure --app`.
 func (w *world) givePassword(c *client) {
 	name := fmt.Sprint("app", c.number)
@@ -138,7 +159,7 @@ func (w *world) allow(x migration.Reason) {
 }
 
 func (w *world) acceptOutage(migration.Reason) {
-	w.acceptsOutage = true
+	w.acceptsOutage, w.acceptsLoginOutage = true, true
 	w.set(migration.Resume)
 }
 

@@ -61,14 +61,7 @@ func (w *world) owners() []*host {
 
 // keyspaces returns what an agent reads of the data and the roles.
 func (w *world) keyspaces() *agentv1.Keyspaces {
-	auth := simple(1)
-	if w.isReplicated {
-		auth = byDatacenter()
-		for _, h := range w.owners() {
-			auth.Factors[h.datacenter] = placement.Factor{All: min(auth.Factors[h.datacenter].All+1, 3)}
-		}
-	}
-	return &agentv1.Keyspaces{Groups: []*agentv1.KeyspaceGroup{groupOf("shop", w.keyspace()), groupOf("system_auth", auth)}}
+	return &agentv1.Keyspaces{Groups: []*agentv1.KeyspaceGroup{groupOf("shop", w.keyspace()), groupOf("system_auth", w.authKeyspace())}}
 }
 
 func groupOf(name string, k placement.Keyspace) *agentv1.KeyspaceGroup {

@@ -39,8 +39,11 @@ func agentFacts(h *host) *agentv1.AgentFacts {
 
 func instanceFacts(h *host) *agentv1.InstanceFacts {
 	facts := &agentv1.InstanceFacts{ClusterName: "ring", Datacenter: h.datacenter, Rack: h.rack, CassandraVersion: "5.0.8",
-		ListenAddress: h.address(), BroadcastAddress: h.address(), LinkSources: []string{h.address()}, StoragePort: 7000, NativePort: 9042,
+		ListenAddress: h.listenAddress(), BroadcastAddress: h.address(), LinkSources: []string{h.listenAddress()}, StoragePort: 7000, NativePort: 9042,
 		Running: h.running != nil}
+	if h.isTranslated {
+		facts.RpcAddress, facts.BroadcastRpcAddress = h.listenAddress(), h.address()
+	}
 	if h.starts > 0 && !h.ownsNoToken {
 		facts.HostId = fmt.Sprintf("00000000-0000-0000-0000-%012x", h.number)
 	}
@@ -59,8 +62,8 @@ func (w *world) report(h *host) {
 	inst.Migration.Guard, inst.Migration.Doors, inst.Migration.Links = a.guard.Facts(), w.doorFacts(h), a.health.links
 
 	r := fleet.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: agentFacts(h), Instance: inst}
-	if usesTLS(*a.file.Settings()) {
-		r.Stores = []*agentv1.StoreFacts{storeFacts(h)}
+	for _, s := range a.file.Stores {
+		r.Stores = append(r.Stores, storeFacts(h, s))
 	}
 	command, err := r.Encode()
 	w.must(err)
@@ -171,7 +174,7 @@ func (w *world) hintsLeft(h *host) *agentv1.Hints {
 }
 
 func (w *world) viewOf(h *host) *agentv1.RingView {
-	if view := w.views[h.running.Internode]; view != nil {
+	if view := w.views[w.linkKindOf(h)]; view != nil {
 		return view
 	}
 
@@ -182,9 +185,9 @@ func (w *world) viewOf(h *host) *agentv1.RingView {
 	}
 
 	if w.views == nil {
-		w.views = map[tlschange.Internode]*agentv1.RingView{}
+		w.views = map[linkKind]*agentv1.RingView{}
 	}
-	w.views[h.running.Internode] = view
+	w.views[w.linkKindOf(h)] = view
 	return view
 }
 
@@ -220,6 +223,9 @@ func (w *world) checkHealth(h *host) health {
 	}
 
 	out.ring, out.facts.Works, out.facts.Hints = w.viewOf(h), w.worksOf(h), w.hintsOf(h)
+	if !w.hasLogin(h) {
+		out.facts.Placement, out.facts.Keyspaces, out.listed, out.clients.Unseen = nil, nil, nil, "the agent has no login"
+	}
 
 	for _, c := range out.listed {
 		if c.usesJMX {
@@ -257,7 +263,7 @@ func (w *world) checkLinks(h *host) *agentv1.LinkCheck {
 		switch {
 		case peer == h:
 			continue
-		case peer.running.Internode.Mode == "all":
+		case encrypts(peer, h):
 			check.Encrypted++
 		default:
 			if check.Plaintext++; len(check.PlaintextPeers) < 16 {

@@ -32,8 +32,9 @@ type run struct {
 	// data is the replication of the application's keyspace. The default is up to three replicas in each data centre.
 	data placement.Keyspace
 	spec migration.Spec
-	// hasLogins means that the ring asks for passwords from the start.
-	hasLogins bool
+	origin
+	// lacksCertificates means that the application cannot show one.
+	lacksCertificates bool
 	// byHand means that the operator edits the files and restarts the nodes.
 	byHand, inPods bool
 	seeds          []string
@@ -63,21 +64,25 @@ func byRack(wholeRacks bool) migration.Spec {
 	return migration.Spec{Goal: migration.Secure, Quiet: shortQuiet, ByRack: true, WholeRacks: wholeRacks}
 }
 
+func withoutCertificates() migration.Spec {
+	return migration.Spec{Goal: migration.Secure, Quiet: shortQuiet, Skip: []string{migration.StageClientCertificates}}
+}
+
 var runs = []run{
 	{name: "one", sizes: []int{1}, spec: goal(migration.Secure)},
 	{name: "two", sizes: []int{2}, spec: goal(migration.Secure)},
 	{name: "three", sizes: []int{3}, spec: goal(migration.Secure)},
 	{name: "six-in-two-datacenters", sizes: []int{3, 3}, spec: goal(migration.Secure), cost: 4},
-	{name: "small-datacenters", sizes: []int{2, 1}, spec: goal(migration.Secure), hasLogins: true},
+	{name: "small-datacenters", sizes: []int{2, 1}, spec: goal(migration.Secure), origin: origin{hasLogins: true}},
 	{name: "pods", sizes: []int{3}, spec: goal(migration.Secure), inPods: true},
 	{name: "by-hand", sizes: []int{2}, spec: goal(migration.Secure), byHand: true},
-	{name: "windows", sizes: []int{2}, spec: goal(migration.Secure, "01:00-01:20"), hasLogins: true},
+	{name: "windows", sizes: []int{2}, spec: goal(migration.Secure, "01:00-01:20"), origin: origin{hasLogins: true}},
 	{name: "default-waits", sizes: []int{2}, spec: migration.Spec{Goal: migration.Secure, Quiet: 24 * time.Hour}, cost: 8},
 	{name: "mutual-tls", sizes: []int{3}, spec: goal(migration.MutualTLS, "01:00-01:20")},
-	{name: "logins", sizes: []int{2}, spec: goal(migration.Logins), hasLogins: true},
+	{name: "logins", sizes: []int{2}, spec: goal(migration.Logins), origin: origin{hasLogins: true}},
 	{name: "restart-by-rack", sizes: []int{6}, spec: migration.Spec{Goal: migration.Restart, ByRack: true}},
 	{name: "by-rack", sizes: []int{9}, spec: byRack(false), seeds: []string{"n2", "n5"}, cost: 4},
-	{name: "whole-racks", sizes: []int{6, 6}, spec: byRack(true), seeds: []string{"n1", "n2", "n7"}, hasLogins: true, cost: 12},
+	{name: "whole-racks", sizes: []int{6, 6}, spec: byRack(true), seeds: []string{"n1", "n2", "n7"}, origin: origin{hasLogins: true}, cost: 12},
 	{name: "rack-without-data", sizes: []int{4}, racks: "Cabb", spec: goal(migration.Restart)},
 	{name: "uneven-racks", sizes: []int{7}, racks: "aaaabcc", spec: migration.Spec{Goal: migration.Restart, ByRack: true}},
 	{name: "more-replicas-than-racks", sizes: []int{7}, racks: "aabbccc", data: byDatacenter(4), spec: goal(migration.Restart)},
@@ -85,6 +90,17 @@ var runs = []run{
 	{name: "simple-strategy", sizes: []int{6}, data: simple(3), spec: goal(migration.Restart)},
 	{name: "transient-replicas", sizes: []int{3, 3}, data: transient(), spec: goal(migration.Restart)},
 	{name: "unfinalized", sizes: []int{2}, spec: goal(migration.Secure), schema: schemaOfRelease1},
+
+	// Half-secured rings.
+	{name: "passwords", sizes: []int{3}, spec: goal(migration.Secure), origin: origin{hasLogins: true, isTranslated: true}},
+	{name: "no-certificates", sizes: []int{3}, spec: withoutCertificates(), lacksCertificates: true,
+		origin: origin{hasLogins: true, hasRoleReplicas: true, clients: []string{"required"}, closesCQL: true}},
+	{name: "change-of-goal", sizes: []int{2}, spec: goal(migration.Secure), lacksCertificates: true},
+	{name: "links-between-datacenters", sizes: []int{2, 1}, spec: goal(migration.Secure), origin: origin{links: "dc", isTranslated: true}},
+	{name: "links-between-racks", sizes: []int{3}, racks: "aab", spec: goal(migration.Secure),
+		origin: origin{links: "rack", clients: []string{"optional"}}},
+	{name: "all-links", sizes: []int{2}, spec: goal(migration.Secure), origin: origin{links: "all", clients: []string{"required"}, closesCQL: true}},
+	{name: "nodes-that-differ", sizes: []int{3}, spec: goal(migration.Secure), origin: origin{hasLogins: true, clients: []string{"optional", "off"}}},
 }
 
 // schemaOfRelease1 is the last schema of release 1.0.0.
@@ -119,6 +135,9 @@ var quickCases = map[string][]string{
 
 	"rack-without-data": {"long-outage"},
 	"simple-strategy":   {"long-outage"},
+
+	"passwords":      {"renewal"},
+	"change-of-goal": {"pause"},
 }
 
 const quickStride = 14

@@ -20,7 +20,6 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 	"github.com/cassandra-security-manager/csm/test/model/placement"
 )
 
@@ -58,11 +57,12 @@ type world struct {
 	roles    map[string]role
 	// isReplicated is true once system_auth has its replicas, and isConnected once CSM has a login.
 	isReplicated, isConnected, isFrozen bool
+	agentsHaveLogin                     bool
 	// replicas places the data, for as long as the ring has the owners of replicasOn.
 	replicas   *placement.Ring
 	replicasOn []*host
 	// views has what nodes with certain settings list as their ring, until a node stops or starts.
-	views        map[tlschange.Internode]*agentv1.RingView
+	views        map[linkKind]*agentv1.RingView
 	encodedViews map[*agentv1.RingView]*clusterv1.AgentReported
 
 	// repairsSince is when the first endless repair began.
@@ -129,20 +129,24 @@ func newWorld(t testing.TB, csm *resttest.World, r run) *world {
 
 // buildRing starts the nodes and one application, and then joins the agents.
 func (w *world) buildRing() {
-	authenticator, application := tlschange.NoLogins, client{}
+	application := client{hasTLS: len(w.origin.clients) > 0 && !slices.Contains(w.origin.clients, "off"), hasNoWayToCertificate: w.lacksCertificates}
 	if w.hasLogins {
-		authenticator, application.role = tlschange.Passwords, "shop"
+		application.role = "shop"
 		w.roles["shop"] = role{canLogIn: true}
 	}
 	w.addClient(application)
+
+	// Only securing gives the agents a login.
+	w.isReplicated, w.agentsHaveLogin = w.hasRoleReplicas, w.run.spec.Goal != migration.Secure
 
 	for datacenter, size := range w.sizes {
 		for i := range size {
 			name := fmt.Sprint("n", len(w.hosts)+1)
 			rack, ownsNoToken := w.rackOf(i)
 
-			h := w.newHost(name, fmt.Sprint("dc", datacenter+1), rack, stockYAML(authenticator))
+			h := w.newHost(name, fmt.Sprint("dc", datacenter+1), rack, w.yaml(len(w.hosts)))
 			h.ownsNoToken = ownsNoToken
+			w.giveOwnStores(h)
 			w.start(h)
 		}
 	}
@@ -219,7 +223,7 @@ func (w *world) pause() time.Duration {
 	if waits := w.status.Awaits; len(waits) == 1 && waits[0].Code == "window" {
 		jump = waits[0].Until.Sub(w.now())
 	}
-	if slices.ContainsFunc(w.hosts, func(h *host) bool { return h.agent.store.claim != "" }) {
+	if slices.ContainsFunc(w.hosts, (*host).isMoving) {
 		jump = min(jump, renewalTakes)
 	}
 	for _, e := range w.events {
