@@ -152,7 +152,9 @@ func (s *story) as(role string) *gocql.ClusterConfig {
 	}
 
 	c.Port = s.cluster.Ports.CQL
-	c.Authenticator = gocql.PasswordAuthenticator{Username: role, Password: s.passwords[role]}
+	if password := s.passwords[role]; password != "" {
+		c.Authenticator = gocql.PasswordAuthenticator{Username: role, Password: password}
+	}
 	c.Consistency = s.consistency
 	c.PageSize = 50 // the limit of the guardrail
 	return c
