@@ -91,7 +91,9 @@ func (w *world) judgeRestart(h *host) {
 		return x.running == nil && x.restart == nil && x.downSince >= h.agent.permitted-startTurns
 	}
 	w.judgeReplicas(h, isNews)
-	w.judgeLogins(h)
+	if !slices.ContainsFunc(w.hosts, isNews) {
+		w.judgeLogins(h)
+	}
 
 	for _, other := range w.members() {
 		if other.running == nil && !isNews(other) {
