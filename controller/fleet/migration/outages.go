@@ -49,7 +49,8 @@ func (r *run) outages(f facts, p MigrationPlan) (out []string) {
 		add(text)
 	}
 
-	if r.awaitsKeyspaces(f) && len(restarting) > 0 {
+	holdsEachRestart := len(restarting) > 0 && !slices.ContainsFunc(restarting, f.isInSmallDatacenter)
+	if holdsEachRestart && r.awaitsKeyspaces(f) {
 		add("unknown until the agents have their login and read the keyspaces; CSM then waits for you before a restart " +
 			"that would fail queries or logins")
 		return out

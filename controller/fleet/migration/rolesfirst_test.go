@@ -214,6 +214,13 @@ func TestRacksAreAcceptedBeforeTheAgentsHaveALogin(t *testing.T) {
 	}
 }
 
+func TestThePlanOfASmallDatacenterPromisesNoWait(t *testing.T) {
+	r := withLogins(t, stockWithLogins, "a1 a2 a3 b1 b2")
+	r.takeAgentsLogin()
+
+	wantText(t, "outage", r.plan().Impact.Outage, "a restart can fail queries and logins that have fewer than three replicas")
+}
+
 func TestARefusalOfRacksNamesItsCause(t *testing.T) {
 	for name, c := range map[string]struct {
 		places  string
