@@ -92,7 +92,7 @@ func (r *Relay) dial(ctx context.Context) (net.Conn, error) {
 		return nil, fault.Wrap(err, fault.Unavailable, "cql-unreachable", "the CQL port %s cannot be reached", port)
 	}
 	if !cql.SameHost(conn) {
-		conn.Close()
+		_ = conn.Close()
 		return nil, fault.New(fault.Refused, "cql-plaintext-remote", "the CQL port %s is not on the agent's host", port)
 	}
 	return conn, nil

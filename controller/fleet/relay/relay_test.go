@@ -62,7 +62,7 @@ func must(t *testing.T, err error) {
 func listen(t *testing.T) net.Listener {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
-	t.Cleanup(func() { l.Close() })
+	t.Cleanup(func() { _ = l.Close() })
 	return l
 }
 
@@ -75,14 +75,14 @@ func newWorld(t *testing.T) *world {
 	server, l := grpc.NewServer(grpc.StreamInterceptor(bounds.StreamServer)), listen(t)
 	agentv1.RegisterAgentServiceServer(server, w)
 	w.holder.ServePeers(server)
-	go server.Serve(l)
+	go func() { _ = server.Serve(l) }()
 	t.Cleanup(server.Stop)
 
 	var err error
 	w.conn, err = grpc.NewClient(l.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithStreamInterceptor(bounds.StreamClient))
 	must(t, err)
-	t.Cleanup(func() { w.conn.Close() })
+	t.Cleanup(func() { _ = w.conn.Close() })
 
 	s := tlschange.Settings{Authenticator: tlschange.Passwords, Internode: tlschange.Internode{Mode: "none", ClientAuth: "false"},
 		Client: tlschange.Client{ClientAuth: "false"}, Access: tlschange.Access{Authorizer: tlschange.Permissions}}
@@ -145,7 +145,7 @@ func (w *world) open(at *relay.Relays) net.Conn {
 	if conn == nil {
 		w.t.Fatalf("open at %s: got %v, want a connection", at.Controller, err)
 	}
-	w.t.Cleanup(func() { conn.Close() })
+	w.t.Cleanup(func() { _ = conn.Close() })
 	return conn
 }
 
