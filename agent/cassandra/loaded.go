@@ -69,7 +69,7 @@ func (r *reader) ownTruststore(s *Store) {
 }
 
 // Check is keystore.Check adapted to the store's use. A keystore that serves only CQL needs no clientAuth, and problems
-// of a truststore that Cassandra does not load are ignored.
+// of a truststore that Cassandra does not load are ignored. A leaf may be a CA, as `openssl req -x509` makes it by default.
 func (s *Store) Check(ks *keystore.KeyStore, anchors []*x509.Certificate, e keystore.Expect) []keystore.Problem {
 	if ks != nil && s.Company.Signed(ks.Chain) {
 		ks, e = s.ExpectCompany(*ks, e)
@@ -77,7 +77,12 @@ func (s *Store) Check(ks *keystore.KeyStore, anchors []*x509.Certificate, e keys
 	if s.Name == StoreClient && e.EKUs == nil {
 		e.EKUs = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	}
-	return slices.DeleteFunc(keystore.Check(ks, anchors, e), func(p keystore.Problem) bool {
+
+	problems := keystore.Check(ks, anchors, e)
+	for i, p := range problems {
+		problems[i].Fatal = p.Fatal && p.Code != "leaf-is-ca"
+	}
+	return slices.DeleteFunc(problems, func(p keystore.Problem) bool {
 		return s.TrustUnused && slices.Contains([]string{"empty-truststore", "untrusted", "anchor-expired", "anchor-not-ca"}, p.Code)
 	})
 }

@@ -48,8 +48,19 @@ func (p pair) otherCA(s *cassandra.Store) *agentv1.OtherCA {
 	return facts
 }
 
+// servedRoots returns the anchors against which a probe verifies the pair's chain.
+//
+// The truststore of a CQL port is for the certificates of clients, and need not hold the issuer of the node's own. Such a leaf is its
+// own anchor: a probe still checks its dates, and that the node has its key. A pair of CSM always holds its issuer.
 func (p pair) servedRoots(s *cassandra.Store) []*x509.Certificate {
-	return slices.Concat(p.anchors, s.Company.Roots())
+	roots := slices.Concat(p.anchors, s.Company.Roots())
+	if s.Name != cassandra.StoreClient || p.leafOrNil() == nil {
+		return roots
+	}
+	if p.root() != "" || s.Company.Signed(p.key.Chain) {
+		return roots
+	}
+	return append(roots, p.key.Leaf())
 }
 
 // isServedIn reports whether a probe saw the pair's leaf in a chain that lasts as long as the pair's. A renewed intermediate

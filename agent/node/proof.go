@@ -19,6 +19,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -146,6 +147,9 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 		q.Roots = append(q.Roots, n.companyFile().Roots()...)
 	}
 	r := n.probeAt(ctx, q, addressesOf(t, inst))
+	if foreign && isForClientsToJudge(q, r) {
+		r.Untrusted = ""
+	}
 	p.Verdict, p.Detail, p.Took = r.Verdict, clip.Bytes(r.Detail, 1024), durationpb.New(r.Took)
 	if r.Served != ([32]byte{}) {
 		p.ServedSha256 = r.Served[:]
@@ -158,6 +162,18 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 		p.Verdict, p.Detail = agentv1.Verdict_VERDICT_UNKNOWN, "the port asked for no certificate, so it says nothing of whom it trusts"
 	}
 	return p
+}
+
+// isForClientsToJudge reports whether a CQL port serves the expected leaf, and CSM has not issued it. Nodes do not dial that port,
+// so none needs to trust the leaf's issuer.
+func isForClientsToJudge(q probe.Request, r probe.Result) bool {
+	if q.Kind != agentv1.PortKind_PORT_KIND_CQL || len(r.Chain) == 0 {
+		return false
+	}
+
+	id, err := identity.Parse(cassandra.PeerIdentity(r.Chain[0]))
+	isOurs := err == nil && id.Kind == identity.Node
+	return r.Served == q.ExpectLeaf && !isOurs
 }
 
 // addressesOf returns the addresses of a task's port. The first is the one that Cassandra or a driver dials.
@@ -238,10 +254,13 @@ func (n *Node) ownCertificate(inst *cassandra.Instance, kind agentv1.PortKind) (
 	if err != nil {
 		return nil, err
 	}
-	if l := c.Leaf; l != nil && !usable(l) {
-		return nil, fault.New(fault.Unavailable, "no-store", "the certificate of this node is not for clients")
+	if c.Leaf == nil || usable(c.Leaf) {
+		return c, nil
 	}
-	return c, nil
+	if kind == agentv1.PortKind_PORT_KIND_CQL && inst.RunningClientAuth() == "false" {
+		return &tls.Certificate{}, nil // a port like this node's asks for none
+	}
+	return nil, fault.New(fault.Unavailable, "no-store", "the certificate of this node is not for clients")
 }
 
 // usable reports whether l allows client authentication. Presenting one that does not logs an ERROR on the neighbour.

@@ -253,6 +253,30 @@ func TestAKeyOfSeveralNodesIsNamedOnEach(t *testing.T) {
 	}
 }
 
+func TestACQLPortThatAsksForCertificatesMustAcceptTheAgents(t *testing.T) {
+	clients := ca(t, "clients", time.Time{})
+	self := leafOf(t, nil, key(t), nil, "10.0.0.1")
+	forServers := leafOf(t, clients, key(t), func(c *x509.Certificate) { c.ExtKeyUsage = c.ExtKeyUsage[:1] }, "10.0.0.1")
+	for name, c := range map[string]struct {
+		node       readiness.Node
+		clientAuth string
+		want       bool
+	}{
+		"it trusts only clients":     {member(1, self, clients), "true", true},
+		"it trusts the node too":     {member(1, self, clients, self), "true", false},
+		"the leaf is for servers":    {member(1, forServers, clients), "true", true},
+		"it asks for no certificate": {member(1, self), "false", false},
+	} {
+		c.node.Stores[0].Store, c.node.Stores[0].State = "client", agentv1.InstallState_INSTALL_STATE_FOREIGN
+		c.node.Instance.Client.ClientAuth = c.clientAuth
+
+		got := codes(readiness.Judge([]readiness.Node{c.node}, now).Nodes[0])
+		if slices.Contains(got, "blocker cql-refuses-agents") != c.want {
+			t.Errorf("%s: got %v, want the blocker: %t", name, got, c.want)
+		}
+	}
+}
+
 func TestTrustIsJudgedBetweenNodes(t *testing.T) {
 	root, other := ca(t, "root", time.Time{}), ca(t, "other", time.Time{})
 	inter := sign(t, &x509.Certificate{Subject: pkix.Name{CommonName: "issuer"}, IsCA: true, BasicConstraintsValid: true,

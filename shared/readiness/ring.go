@@ -25,6 +25,8 @@ type ring struct {
 	// keys maps the hash of a public key to the nodes that hold its private key.
 	keys   map[[sha256.Size]byte][]*Node
 	leaves []*leaf
+	// clientLeaves are those of the stores that serve only clients.
+	clientLeaves []*leaf
 	// used are the anchors that some certificate chains to.
 	used map[[sha256.Size]byte]bool
 	// addresses are those that some node needs in its own certificate.
@@ -60,7 +62,11 @@ func newRing(nodes []Node) *ring {
 			for _, ip := range s.GetRequired().GetIps() {
 				r.addresses[ip] = true
 			}
-			if l := n.leaf(s); l != nil && !n.servesOnlyClients(s) {
+			switch l := n.leaf(s); {
+			case l == nil:
+			case n.servesOnlyClients(s):
+				r.clientLeaves = append(r.clientLeaves, &leaf{node: n, store: s.Store, anchors: r.chain(l.Parsed)})
+			default:
 				r.leaves = append(r.leaves, &leaf{node: n, store: s.Store, anchors: r.chain(l.Parsed)})
 			}
 		}

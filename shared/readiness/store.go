@@ -124,8 +124,7 @@ func (j *judge) leaf(s *agentv1.StoreFacts, leaf *Found) {
 		if (s.Store == "client" || onlyCQL) && u == x509.ExtKeyUsageClientAuth {
 			continue
 		}
-		if len(leaf.X.ExtKeyUsage)+len(leaf.X.UnknownExtKeyUsage) > 0 && !slices.Contains(leaf.X.ExtKeyUsage, u) &&
-			!slices.Contains(leaf.X.ExtKeyUsage, x509.ExtKeyUsageAny) {
+		if !allowsUsage(leaf.X, u) {
 			j.add(Concern{Severity: Error, Code: "wrong-usage", Store: s.Store, Message: "the certificate lacks the usage " +
 				certificate.UsageName(u) + ", which links between nodes need", Evidence: shown,
 				Remedy: "issue it with serverAuth and clientAuth"})
@@ -207,6 +206,7 @@ func (j *judge) shared(s *agentv1.StoreFacts, leaf *Found) {
 // trust checks that this node's truststore holds the CAs of its peers and of its own certificate.
 func (j *judge) trust(s *agentv1.StoreFacts, leaf *Found) {
 	if j.node.servesOnlyClients(s) {
+		j.acceptsAgents(s, leaf)
 		return
 	}
 	j.siblings(s, leaf)
@@ -227,6 +227,48 @@ func (j *judge) trust(s *agentv1.StoreFacts, leaf *Found) {
 			Message:  "the truststore does not hold the CA of the node's own certificate",
 			Evidence: certificate.Subject(leaf.X), Remedy: "add it: the other nodes need it too"})
 	}
+}
+
+// acceptsAgents checks a CQL port that asks for client certificates and serves another CA's leaf. Until the take-over, each agent
+// shows that port the certificate of its own CQL port.
+func (j *judge) acceptsAgents(s *agentv1.StoreFacts, own *Found) {
+	if s.State != agentv1.InstallState_INSTALL_STATE_FOREIGN || s.OtherCa != nil {
+		return
+	}
+	if asks := j.node.Instance.GetClient().GetClientAuth(); asks == "" || asks == "false" {
+		return
+	}
+
+	const turnOff = "set require_client_auth: false in client_encryption_options until the cluster is adopted, and restart Cassandra"
+	f := Concern{Severity: Blocker, Code: "cql-refuses-agents", Store: s.Store}
+	if !allowsUsage(own.X, x509.ExtKeyUsageClientAuth) {
+		f.Message = "the CQL port asks for client certificates, and the agent cannot verify it, because the node's own lacks the usage clientAuth"
+		f.Evidence, f.Remedy = certificate.Subject(own.X), "issue it with serverAuth and clientAuth; or "+turnOff
+		j.add(f)
+		return
+	}
+
+	var refused []string
+	for _, l := range j.ring.clientLeaves {
+		if !j.ring.trusts(s, l) {
+			refused = append(refused, resource.Last(l.node.Name))
+		}
+	}
+	if len(refused) == 0 {
+		return
+	}
+
+	f.Message = "the CQL port asks for client certificates and does not trust those of the nodes' CQL ports, so no agent can verify it"
+	f.Evidence = some(refused)
+	f.Remedy = "add their CA, or each self-signed certificate, to " + s.TruststorePath + " and run `nodetool reloadssl`; or " + turnOff
+	j.add(f)
+}
+
+func allowsUsage(c *x509.Certificate, u x509.ExtKeyUsage) bool {
+	if len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 {
+		return true
+	}
+	return slices.Contains(c.ExtKeyUsage, u) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
 // removeAnchor names the commands, because the agent restores an anchor that disappears from a truststore of CSM.

@@ -328,11 +328,19 @@ func (n *Node) build() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	td, err := os.ReadFile(n.Store.TruststorePath)
+	ks, err := keystore.DecodeKeyStore(n.Store.Format, kd, n.Store.KeystorePassword)
 	if err != nil {
 		return nil, err
 	}
-	ks, err := keystore.DecodeKeyStore(n.Store.Format, kd, n.Store.KeystorePassword)
+	cert := tls.Certificate{PrivateKey: ks.Key}
+	for _, c := range ks.Chain {
+		cert.Certificate = append(cert.Certificate, c.Raw)
+	}
+	if n.Store.TrustUnused {
+		return &tls.Config{Certificates: []tls.Certificate{cert}, SessionTicketsDisabled: true, Time: n.now}, nil
+	}
+
+	td, err := os.ReadFile(n.Store.TruststorePath)
 	if err != nil {
 		return nil, err
 	}
@@ -343,10 +351,6 @@ func (n *Node) build() (*tls.Config, error) {
 	roots := x509.NewCertPool()
 	for _, a := range anchors {
 		roots.AddCert(a)
-	}
-	cert := tls.Certificate{PrivateKey: ks.Key}
-	for _, c := range ks.Chain {
-		cert.Certificate = append(cert.Certificate, c.Raw)
 	}
 	return &tls.Config{Certificates: []tls.Certificate{cert}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: roots,
 		SessionTicketsDisabled: true, Time: n.now}, nil

@@ -115,6 +115,15 @@ func (ca *CA) LeafOf(k crypto.Signer, change ...func(*x509.Certificate)) Leaf {
 	return Leaf{k, []*x509.Certificate{sign(ca.t, tpl, ca.Inter, k.Public(), ca.interKey), ca.Inter}}
 }
 
+// SelfSigned makes a leaf without an issuer. openssl marks it as a CA by default, and keytool does not.
+func SelfSigned(t testing.TB, isCA bool) Leaf {
+	t.Helper()
+	k := newKey(t, elliptic.P256())
+	tpl := &x509.Certificate{Subject: pkix.Name{CommonName: "node"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		IsCA: isCA, BasicConstraintsValid: isCA}
+	return Leaf{k, []*x509.Certificate{sign(t, tpl, tpl, k.Public(), k)}}
+}
+
 // NewStore is a manageable store in a new folder, without files.
 func NewStore(t testing.TB, f keystore.Format) *cassandra.Store {
 	t.Helper()
