@@ -36,8 +36,8 @@ func previousLeafOf(leaf []byte, f *agentv1.StoreFacts) *PreviousLeaf {
 }
 
 // Gone returns why the leaf cannot be restored at the given time, or zero values if it can. Earlier releases replicate the
-// stored sentence, so it cannot change. It is pure.
-func (k *PreviousLeaf) Gone(now time.Time) (stored string, shown wording.Message) {
+// stored sentence, so it cannot change. needsAnchor is false if no node has to trust the leaf. It is pure.
+func (k *PreviousLeaf) Gone(now time.Time, needsAnchor bool) (stored string, shown wording.Message) {
 	switch {
 	case len(k.Held) == 0:
 		shown.Code = wording.CopyMissing
@@ -46,7 +46,7 @@ func (k *PreviousLeaf) Gone(now time.Time) (stored string, shown wording.Message
 		shown.Code = wording.CopyDiffers
 		stored = fmt.Sprintf("its agent keeps the certificate %.12s, and %.12s was served before", record.HexText(k.Held),
 			record.HexText(k.Leaf))
-	case len(k.Anchor) == 0:
+	case needsAnchor && len(k.Anchor) == 0:
 		shown.Code = wording.CopyUntrusted
 		stored = fmt.Sprintf("the certificate of before (%.12s) leads to no anchor in its truststore any more", record.HexText(k.Leaf))
 	case !now.Before(k.Until):

@@ -17,7 +17,7 @@ func TestALeafThatCannotBeRestoredHasACode(t *testing.T) {
 		wording.CopyExpires:   {Leaf: leaf, Held: leaf, Anchor: other, Until: now},
 		wording.AsStored:      {Leaf: leaf, Held: leaf, Anchor: other, Until: now.Add(time.Second)},
 	} {
-		if stored, got := k.Gone(now); got.Code != want {
+		if stored, got := k.Gone(now, true); got.Code != want {
 			t.Errorf("%q: got the code %d, want %d", stored, got.Code, want)
 		}
 	}

@@ -23,13 +23,23 @@ func markKeepOurs(stores []Store) []Store {
 }
 
 // setRestoreFields records whether the leaf that a store had before the take-over can be restored.
-func (s *viewLoader) setRestoreFields(x *Store, st move.StoreStanding, p move.Proven) {
+func (s *viewLoader) setRestoreFields(x *Store, st move.StoreStanding, p move.Proven, needsAnchor bool) {
 	x.Kept = st.Kept
 	x.Stays = !st.Kept && !st.Theirs
 	if st.Kept && p.Kept != nil {
-		stored, shown := p.Kept.Gone(s.now)
+		stored, shown := p.Kept.Gone(s.now, needsAnchor)
 		x.Gone, x.shownGone = stored, shown.Or(stored)
 	}
+}
+
+func withPreviousAnchor(anchors [][]byte, k *move.PreviousLeaf) [][]byte {
+	if k == nil || len(k.Anchor) == 0 {
+		return anchors
+	}
+	if containsSum(anchors, k.Anchor) {
+		return anchors
+	}
+	return append(anchors, k.Anchor)
 }
 
 // missingPreviousAnchor returns a message about the first of the previous leaves' anchors that a store lacks, or "" if it has them all.

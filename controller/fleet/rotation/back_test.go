@@ -39,9 +39,9 @@ func (m *member) keep() {
 }
 
 // theirMember joins with another CA's leaf and adds our anchors.
-func (w *world) theirMember(node string, id int) *member {
+func (w *world) theirMember(node string, id int, changes ...func(*member)) *member {
 	w.t.Helper()
-	m := w.join(node, id)
+	m := w.join(node, id, changes...)
 	m.trusted[theirs] = true
 	m.putBack()
 	m.files()

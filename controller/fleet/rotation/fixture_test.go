@@ -200,7 +200,8 @@ func (w *world) must(err error) {
 	}
 }
 
-func (w *world) join(node string, number int) *member {
+// join enrols a node. changes alter it before its first report.
+func (w *world) join(node string, number int, changes ...func(*member)) *member {
 	w.t.Helper()
 	address := fmt.Sprintf("10.0.%d.%d", number>>8, byte(number))
 	names := nodenames.Names{DNS: []string{node + ".example"}, IPs: []string{address}}
@@ -218,6 +219,9 @@ func (w *world) join(node string, number int) *member {
 		Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: address, Port: 7000}}}
 	if w.cql {
 		m.store.Ports = append(m.store.Ports, &agentv1.Port{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: address, Port: 9042})
+	}
+	for _, change := range changes {
+		change(m)
 	}
 	j, err := w.joining.Join(ctx,
 		joining.JoinSpec{Token: token, Key: sha256.Sum256([]byte(node)), Cluster: "prod", Peer: address, Agent: m.agent,
@@ -267,8 +271,11 @@ func (w *world) gossip() {
 }
 
 func (m *member) report() error {
-	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance,
-		Stores: []*agentv1.StoreFacts{m.store}}.Encode()
+	report := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance}
+	if m.store != nil {
+		report.Stores = []*agentv1.StoreFacts{m.store}
+	}
+	r, err := report.Encode()
 	m.w.must(err)
 	m.streams++
 	return m.w.fleet.Connected(ctx, r, "c1", fmt.Sprint(m.streams))

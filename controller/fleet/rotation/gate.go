@@ -117,10 +117,10 @@ func eachMember(ask func(v View, m Member) *Reason) func(View, string) []Reason 
 }
 
 // eachStore returns a gate that checks each store of each member for which isGated is true. A member with no known store
-// closes the gate.
+// closes the gate, unless it needs none.
 func eachStore(ask func(v View, s Store) string) func(View, string) []Reason {
 	return eachMember(func(v View, m Member) *Reason {
-		if len(m.Stores) == 0 {
+		if len(m.Stores) == 0 && !m.Plaintext {
 			return &Reason{Message: "no store of it is known", Remedy: "see `csm node get`: its agent reports stores when it has connected"}
 		}
 		for _, s := range m.Stores {

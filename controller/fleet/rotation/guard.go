@@ -32,6 +32,9 @@ func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err erro
 	if err != nil || !ok || mv.Kind == agentv1.MoveKind_MOVE_KIND_TRUST || r.kind == Rekey || !r.covers(mv.Store) {
 		return false, err
 	}
+	if r.allowsFirstStore(mv) && a.InForce(state.Release12) {
+		return false, nil
+	}
 	ctx, q := a.Context(), a.Querier()
 	granted, err := g.allowsBySubset(ctx, q, a.Now, r, mv)
 	if err != nil || granted && !derived.Verifies(q) {

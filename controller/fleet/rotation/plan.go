@@ -63,11 +63,13 @@ type PlanMember struct {
 	// Unprovable lists the ports that cannot be proved, with the reason.
 	Unprovable []string `json:"unprovable,omitempty"`
 	// InternodeProof is not part of the hash, which earlier releases compute without it.
-	InternodeProof string `json:"internodeProof,omitempty" doc:"what verifies the trust of its internode port: handshake, reload or none"`
+	InternodeProof string `json:"internodeProof,omitempty" doc:"what verifies the trust of its internode port: handshake, reload or none; plaintext if a take-over passes over a node without TLS"`
 }
 
 func (m Member) internodeProof() string {
 	switch {
+	case m.Plaintext:
+		return "plaintext"
 	case m.hasPort(func(p Port) bool { return !p.CQL && p.ByReload }):
 		return "reload"
 	case m.Unprovable != "", m.hasPort(func(p Port) bool { return !p.CQL && p.Exempt != "" }):

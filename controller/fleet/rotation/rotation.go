@@ -114,6 +114,8 @@ type Member struct {
 	Unprovable string
 	// Waiting is true if the node has our stores but its Cassandra has never started, so gossip does not list it.
 	Waiting bool
+	// Plaintext is true in a take-over if the node uses TLS on no port. It has no trust to lose, and no leaf to replace.
+	Plaintext bool
 }
 
 // isGated reports whether the member gates check this member. They skip a member that is set aside and down. They also

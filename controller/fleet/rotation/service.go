@@ -129,7 +129,7 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 			if err != nil {
 				return p, err
 			}
-			p.Blockers = append(p.Blockers, markerBlockers(v)...)
+			p.Blockers = slices.Concat(p.Blockers, markerBlockers(v), noProberBlockers(v))
 		}
 		if p.Outgoing, err = s.outgoingCAs(); err != nil {
 			return p, err

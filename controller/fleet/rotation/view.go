@@ -173,6 +173,10 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	takesAnyTLS, err := s.takesAnyTLS()
+	if err != nil {
+		return nil, nil, err
+	}
 	out := slices.Grow([]Member(nil), len(ring.Members))
 	for _, m := range ring.Members {
 		x := Member{Name: m.Address, Address: m.Address, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Active: m.Active, Up: m.Up,
@@ -182,7 +186,7 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 			x.Name = shortName(m.Node)
 		}
 		if n := move.StandingOf(s.standings, m.Node); n != nil {
-			x.Unprovable = whyUnprovable(n.Internode)
+			x.Unprovable, x.Plaintext = whyUnprovable(n.Internode), takesAnyTLS && isPlaintext(n)
 			x.Liveness = nodehealth.Node{State: n.Agent, Agent: nodehealth.Agent{Connected: n.Connected}, Running: n.Running,
 				PortsKnown: n.Internode != nil}.Liveness()
 		}
@@ -222,6 +226,10 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	takesAnyTLS, err := s.takesAnyTLS()
+	if err != nil {
+		return nil, err
+	}
 	out := map[string][]Store{}
 	var back [][]byte // anchors of the previous leaves
 	proven := map[string]move.Proven{}
@@ -256,10 +264,11 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 				x.Stale = !done
 			}
 			if s.r.kind == Takeover {
-				s.setRestoreFields(&x, st, p)
-				proven[resource.Store(n.Node, st.Store)] = p
-				if k := p.Kept; k != nil && len(k.Anchor) > 0 && !containsSum(back, k.Anchor) {
-					back = append(back, k.Anchor)
+				needsAnchor := !takesAnyTLS || !servesOnlyClients(p)
+				s.setRestoreFields(&x, st, p, needsAnchor)
+				if needsAnchor {
+					proven[resource.Store(n.Node, st.Store)] = p
+					back = withPreviousAnchor(back, p.Kept)
 				}
 			}
 			out[n.Node] = append(out[n.Node], x)
@@ -267,7 +276,9 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 	}
 	for node, list := range out {
 		for i := range list {
-			list[i].LacksBefore = missingPreviousAnchor(proven[resource.Store(node, list[i].Name)], back)
+			if p, ok := proven[resource.Store(node, list[i].Name)]; ok {
+				list[i].LacksBefore = missingPreviousAnchor(p, back)
+			}
 		}
 	}
 	s.stored = out

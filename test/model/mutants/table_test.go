@@ -73,7 +73,7 @@ var mutants = []mutant{
 	{gateFile, `if !c.Named {`, `if false {`},
 	{gateFile, `if !m.isGated() || who != "" && m.Node == who && !m.Up {`, `if m.Aside != "" || who != "" && m.Node == who && !m.Up {`},
 	{gateFile, `if !m.isGated() || who != "" && m.Node == who && !m.Up {`, `if !m.isGated() || m.Node == who {`},
-	{gateFile, `if len(m.Stores) == 0 {`, `if false {`},
+	{gateFile, `if len(m.Stores) == 0 && !m.Plaintext {`, `if false {`},
 	{gateFile, `{"up", stepsExcept(allSteps, StepBack),`, `{"up", []Step{StepLeaf},`},
 	{gateFile, `{"enrolled", stepsExcept(allSteps, StepBack),`, `{"enrolled", []Step{},`},
 	{gateFile, `{"trust-proved", []Step{StepReissue, StepLeaf},`, `{"trust-proved", []Step{StepReissue},`},
