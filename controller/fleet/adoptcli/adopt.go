@@ -33,6 +33,9 @@ import (
 // factsPoll is the pause between two reads while agents that have just started report their facts.
 const factsPoll = 500 * time.Millisecond
 
+// defaultBake is the pause between the waves of a take-over.
+const defaultBake = time.Minute
+
 // Cluster is the noun cluster with the verbs adopt and secure, which build on the commands of other nouns.
 func Cluster(a *cli.App) *cobra.Command {
 	var bake time.Duration
@@ -44,7 +47,7 @@ func Cluster(a *cli.App) *cobra.Command {
 			"Exit codes: 0 managed, 1 a node failed, 3 blocked or not confirmed, 6 the plan is outdated, 9 --timeout ended first.",
 		Example: "  csm cluster adopt prod-eu\n  csm cluster adopt prod-eu --dry-run\n" +
 			"  csm cluster adopt prod-eu --plan HASH --reason 'change 4711' --timeout 2h"}
-	c.Flags().Var(duration.Flag(&bake, time.Minute), "bake", "pause between the waves of a take-over")
+	c.Flags().Var(duration.Flag(&bake, defaultBake), "bake", "pause between the waves of a take-over")
 	noun := fleetcli.Cluster(a)
 	noun.AddCommand(a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := s.ClusterName(cli.First(args))
@@ -57,8 +60,13 @@ func Cluster(a *cli.App) *cobra.Command {
 		s.Reason = cli.Pick(s.Reason, "csm cluster adopt")
 		return (&adoption{Session: s, name: name, bake: bake}).run()
 	}))
-	noun.AddCommand(migrationcli.Secure(a))
+	noun.AddCommand(migrationcli.Secure(a, adoptFirst))
 	return noun
+}
+
+// adoptFirst is the adoption within `csm cluster secure`.
+func adoptFirst(s *cli.Session, cluster, again string) error {
+	return (&adoption{Session: s, name: cluster, bake: defaultBake, outer: again}).run()
 }
 
 // adoption is one run of the command.
@@ -67,6 +75,8 @@ type adoption struct {
 	name string
 	bake time.Duration
 	ring ring
+	// outer is the command line that continues the adoption, if another command runs it.
+	outer string
 }
 
 func (a *adoption) run() error {
@@ -265,7 +275,9 @@ func (a *adoption) printManaged() error {
 	return a.Print(ui.View{Object: p, Prose: true, Text: text, Name: func(any) string { return a.name }})
 }
 
-func (a *adoption) again() string { return a.command("cluster adopt " + cli.Short(a.name)) }
+func (a *adoption) again() string {
+	return cli.Pick(a.outer, a.command("cluster adopt "+cli.Short(a.name)))
+}
 
 // command returns a csm command that works where this one was typed: with its path if need be, and for the same controllers.
 func (a *adoption) command(words string) string {

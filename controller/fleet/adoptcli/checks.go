@@ -17,6 +17,9 @@ const restartFinding = "jmx-restart-needed"
 var riskFindings = []string{"names-not-keepable", "rsa-only-suites", "store-read-at-start", "jmx-node-keystore",
 	"jmx-node-truststore", restartFinding}
 
+// unprovableFindings are no blockers for a running cluster. But an agent changes no store that has one.
+var unprovableFindings = []string{"own-ca-untrusted", "wrong-usage"}
+
 // missingFacts lists what agents report within seconds of their start. A plan without it would be incomplete.
 func missingFacts(r ring) (out []reason) {
 	for _, n := range r.Nodes {
@@ -62,6 +65,9 @@ func blockers(r ring) []reason {
 			Remedy: "for each node: `csm cluster join-command " + id + "/NODE --ip ADDRESS`"}}
 	}
 	out := findings(r, func(f api.Concern) bool {
+		if r.takeover() && slices.Contains(unprovableFindings, f.Code) {
+			return true
+		}
 		return f.Severity == string(readiness.Blocker) && f.Code != "not-joined" && !endsDuringAdoption(f.Code)
 	})
 	for _, n := range r.Nodes {
@@ -92,6 +98,8 @@ func nodeBlocker(r ring, n api.Node) reason {
 			Remedy: "run its join command on the node; `csm cluster join-command " + cli.Short(n.Name) + "` prints a new one"}
 	case !n.Agent.Connected:
 		return reason{} // its facts may be old; missingFacts reports it
+	case len(n.Stores) == 0 && r.takeover():
+		return plaintextBlocker(r, n)
 	case len(n.Stores) == 0 && n.Instance.Running:
 		return reason{Code: "no-tls", Message: "Cassandra runs in plaintext",
 			Remedy: "run `csm cluster secure " + cli.Short(r.Cluster.Name) + "`; or, for mutual TLS alone, " +
@@ -108,6 +116,19 @@ func nodeBlocker(r ring, n api.Node) reason {
 			Remedy: "start Cassandra"}
 	}
 	return reason{}
+}
+
+// plaintextBlocker says why a take-over cannot pass over a node without TLS. Securing gives that node its stores afterwards.
+func plaintextBlocker(r ring, n api.Node) reason {
+	isPassedOver := func(m api.PlanMember) bool { return m.Node == n.Name && m.InternodeProof == "plaintext" }
+	switch {
+	case !n.Instance.Running:
+		return reason{Code: "not-running", Message: "Cassandra is not running", Remedy: "start Cassandra"}
+	case len(missingFacts(r)) > 0, slices.ContainsFunc(r.Plan.Members, isPassedOver):
+		return reason{}
+	}
+	return reason{Code: "no-tls", Message: "it has no TLS, and these controllers cannot take over a ring with such a node",
+		Remedy: "upgrade all controllers, then run `csm system finalize-upgrade --reason ...`"}
 }
 
 func takeoverBlockers(r ring) (out []reason) {

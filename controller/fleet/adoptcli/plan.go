@@ -36,6 +36,8 @@ type plan struct {
 
 	change cli.Change
 	impact api.PlanImpact
+	// affectsClients is true if a CQL port gets another certificate. hasCanary is true if the take-over waits for clients after one node.
+	affectsClients, hasCanary bool
 }
 
 type step struct {
@@ -50,7 +52,9 @@ func impactOf(r ring) api.PlanImpact {
 		return out
 	}
 
-	out.Clients = "each one that verifies the nodes must first trust the CA " + cmp.Or(r.CQLCA, resource.Last(r.Cluster.Authority))
+	if r.affectsClients() {
+		out.Clients = "each one that verifies the nodes must first trust the CA " + cmp.Or(r.CQLCA, resource.Last(r.Cluster.Authority))
+	}
 	if n := len(restarts(r)); n > 0 {
 		out.Restarts, out.Outage = fmt.Sprintf("%d, by you, one node at a time", n), "unknown, because CSM has not read the keyspaces"
 		if rotation := r.Plan.Impact; rotation != nil {
@@ -90,7 +94,7 @@ func makePlan(r ring) plan {
 		}
 		add(false, "Replace the key and certificate of %s, reload, and prove each port. A node that fails is rolled back.",
 			nodeList(r, func(n api.Node) bool { return hasStore(n, isForeign) }))
-		if len(r.Nodes) > 1 && len(r.Plan.Clients) > 0 {
+		if p.affectsClients, p.hasCanary = r.affectsClients(), r.hasCanary(); p.hasCanary {
 			add(true, "If it waits for clients after the first node, let them reconnect. `%s` shows how to skip one.",
 				health.NewCommand(p.Cluster, "csm rotation explain").Line)
 		}
@@ -161,7 +165,7 @@ func shorten(names []string) string {
 func (p plan) text(csm func(words string) string) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { b.WriteString(ui.OneLine(fmt.Sprintf(format, args...)) + "\n") }
-	id, ca := cli.Short(p.Cluster), cmp.Or(p.CQLCA, resource.Last(p.Authority))
+	id := cli.Short(p.Cluster)
 	if len(p.Blockers) > 0 {
 		line("%s cannot be adopted yet.", id)
 		writeReasons(line, "blocker", p.Blockers)
@@ -185,11 +189,7 @@ func (p plan) text(csm func(words string) string) string {
 	}
 	if p.Takeover {
 		line("")
-		line("Before you go on: a client that verifies the nodes must also trust the CA %s, or its next connection fails.", ca)
-		line("  %s", csm("ca export "+ca+" --out "+cmp.Or(p.CQLCA, "csm")+"-root.pem"))
-		for _, c := range p.Clients {
-			line("  client: %s", c)
-		}
+		p.warnOfClients(line, csm)
 		line("Each agent saves the keystore that it replaces, so you can go back with `%s`.", csm("rotation rollback -c "+id+" --reason ..."))
 	}
 	line("Other findings: %s", csm("cluster readiness "+id))

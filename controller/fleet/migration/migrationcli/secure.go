@@ -37,14 +37,16 @@ type securing struct {
 	m       api.Migration
 	raw     json.RawMessage
 	open    []api.OpenDoor
+	adopt   Adopt
 }
 
 // Secure is the verb secure of the noun cluster.
-func Secure(a *cli.App) *cobra.Command {
-	var x securing
+func Secure(a *cli.App, adopt Adopt) *cobra.Command {
+	x := securing{adopt: adopt}
 	c := &cobra.Command{Use: "secure [CLUSTER]", Short: "Turn on mutual TLS, logins, permissions and the audit log on a running cluster",
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Long: "secure shows a plan, asks once, and shows progress. It waits for each client that a stage would cut off.\n" +
+			"If the nodes have certificates of another CA, it first offers to adopt them: only in a terminal, and without --yes.\n" +
 			"It saves the new passwords in a file; CSM keeps no copy. After Ctrl-C, run it again with that file.\n" +
 			"`csm migration` pauses it, allows clients and goes back.\n" +
 			"On a secured cluster it does only what is missing, and tries each protection again.\n\n" +
@@ -164,7 +166,7 @@ func (x *securing) resumeOrStart() (err error) {
 	if err == nil && x.m.EndTime.IsZero() {
 		return x.resume()
 	}
-	p, raw, err := x.readPlan()
+	p, raw, err := x.planAfterAdoption()
 	if err == nil {
 		err = cmp.Or(x.planNames(&p), x.out.writePasses(x.Session, p))
 	}
