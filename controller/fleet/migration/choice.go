@@ -139,7 +139,8 @@ func usesPeerCA(m *member) bool { return m.Origin.Internode.Peers != tlschange.N
 func (d *draft) whyNoPeerCA() string {
 	for _, n := range d.nodes {
 		if slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Theirs || s.Kept }) {
-			return "finish `csm cluster adopt " + resource.Last(d.Spec.Cluster) + "` first"
+			id := resource.Last(d.Spec.Cluster)
+			return "finish `csm cluster adopt " + id + "` first, and end its way back: `csm rotation retire -c " + id + " --dry-run`"
 		}
 	}
 	return d.cluster.Obstacle(tlschange.NodesOnly)
