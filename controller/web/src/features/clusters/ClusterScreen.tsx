@@ -3,7 +3,7 @@ import { api, useList, useRead } from '@/api'
 import { useScreenName, useTenant } from '@/app/location'
 import { MigrationProgress } from '@/features/migrations/MigrationProgress'
 import { Protection } from '@/features/migrations/Protection'
-import { LateNames } from '@/features/onboarding/Adopt'
+import { LateNames, SecureNext } from '@/features/onboarding/Adopt'
 import { ClusterGuide } from '@/features/onboarding/ClusterGuide'
 import { JoinRequests } from '@/features/onboarding/JoinRequests'
 import { needsSetup, servesForeign } from '@/features/onboarding/stage'
@@ -53,6 +53,8 @@ export default function ClusterScreen() {
   const members = nodes.data?.filter(({ state }) => state !== 'revoked')
   const managed = !!members?.some((node) => !needsSetup(node))
   const idle = !migration && !rollout && !rotation && cluster?.state !== 'released'
+  const isAdopted = rotation?.kind === 'takeover' && rotation.phase === 'reissued'
+  const hasSecured = migrations.some(({ secure, state }) => secure && state === 'done')
   const guided = useCan(api.checkClusterReadiness, name) && idle && (!managed || members?.some(needsSetup))
   const { summaryOf, loading } = useSummaries(tenant, name)
   const summary = summaryOf(name)
@@ -116,6 +118,7 @@ export default function ClusterScreen() {
       )}
       <JoinRequests cluster={name} />
       {guided && cluster && members && <ClusterGuide cluster={cluster} nodes={members} />}
+      {isAdopted && !migration && !hasSecured && <SecureNext cluster={name} />}
       {migration && members && <LateNames cluster={name} nodes={members} />}
       {migration && <MigrationProgress migration={migration} />}
       {rotation && <RotationProgress rotation={rotation} />}

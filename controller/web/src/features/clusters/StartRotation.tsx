@@ -1,6 +1,7 @@
 import { Stack, Text } from '@mantine/core'
 import { Replace } from 'lucide-react'
 import { api, call, type Schemas, useList } from '@/api'
+import { ClientWarning } from '@/features/onboarding/ClientWarning'
 import { useCan } from '@/session/permissions'
 import { count, groupBy, someOf, splitList } from '@/text/format'
 import { ancestor, lastId } from '@/text/names'
@@ -76,7 +77,12 @@ export function StartRotation({
         reasonField,
       ]}
       plan={plan}
-      showPlan={(plan, { except }) => <RotationPlan except={except} plan={plan} />}
+      showPlan={(plan, { except }) => (
+        <>
+          {plan.kind === 'takeover' && <ClientWarning cluster={cluster} />}
+          <RotationPlan except={except} plan={plan} />
+        </>
+      )}
       body={({ authority, bake, except, reason = '' }, plan) => ({
         ...targetOf(authority),
         bake,

@@ -8,6 +8,7 @@ import { Fold } from '@/ui/Fold'
 import { Impact } from '@/ui/Impact'
 import { Findings, Notice } from '@/ui/Notice'
 import { Detail, Prose } from '@/ui/Prose'
+import { RemedyButton } from '@/ui/remedy/RemedyButton'
 import { Timeline, TimelineItem } from '@/ui/Timeline'
 
 const describeChange = ({ section, key, to, password }: Schemas['KeyChange']) =>
@@ -73,6 +74,14 @@ export function MigrationPlan({
       .filter((message) => !outages?.includes(message))
       .map((message) => ({ message })),
   ]
+  const foreign = blockers?.filter(({ code }) => code === 'not-adopted').map(({ node = '' }) => node) ?? []
+  if (foreign.length > 0)
+    return (
+      <>
+        <AdoptFirst nodes={foreign} />
+        <Findings findings={blockers?.filter(({ code }) => code !== 'not-adopted')} tone="bad" />
+      </>
+    )
   if (blockers?.length) return <Findings findings={blockers} tone="bad" />
   return (
     <>
@@ -91,6 +100,15 @@ export function MigrationPlan({
       </Timeline>
       {secure && <Stages plan={secure} />}
     </>
+  )
+}
+
+function AdoptFirst({ nodes }: { nodes: string[] }) {
+  return (
+    <Notice tone="warn" title={`The certificates of ${someOf(nodes.map(lastId))} are from another CA`}>
+      <Text>CSM must adopt the cluster first, which needs no restart. This page then leads on to securing.</Text>
+      <RemedyButton command="csm cluster adopt" resource={nodes[0]} />
+    </Notice>
   )
 }
 

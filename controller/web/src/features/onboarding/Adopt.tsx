@@ -1,6 +1,7 @@
 import { Group, Text } from '@mantine/core'
 import type { Schemas } from '@/api'
 import { api, call, useRead } from '@/api'
+import { Secure } from '@/features/migrations/StartMigration'
 import { useCan } from '@/session/permissions'
 import { someOf } from '@/text/format'
 import { lastId } from '@/text/names'
@@ -9,6 +10,7 @@ import { DataTable } from '@/ui/DataTable'
 import type { Values } from '@/ui/Fields'
 import { forEach } from '@/ui/form/each'
 import { Notice } from '@/ui/Notice'
+import { ClientWarning } from './ClientWarning'
 import { splitNames } from './join'
 import { lacksFiles, missingNames } from './stage'
 
@@ -50,7 +52,8 @@ export function KeepNames({ cluster, missing }: { cluster: string; missing: Miss
   )
 }
 
-export function Adopt({ cluster }: { cluster: string }) {
+export function Adopt({ cluster: resource }: { cluster: Schemas['Cluster'] }) {
+  const cluster = resource.name
   return (
     <Action
       operation={api.onboardCluster}
@@ -59,11 +62,23 @@ export function Adopt({ cluster }: { cluster: string }) {
       primary
       title={`Adopt ${lastId(cluster)}`}
       description="The agents add the new CA to each truststore, one node at a time. You confirm again before any certificate changes."
-      fields={[reasonField]}
+      fields={[{ ...reasonField, below: () => <ClientWarning cluster={resource} /> }]}
       body={({ reason = '' }) => ({ reason })}
       doneText="Started the adoption"
       command={({ reason }) => ['cluster', 'onboard', lastId(cluster), ['--reason', reason]]}
     />
+  )
+}
+
+/** Leads on from a take-over. Securing need not wait for its retire. */
+export function SecureNext({ cluster }: { cluster: string }) {
+  if (!useCan(api.secureMigration, cluster)) return null
+  return (
+    <Notice tone="ok" title={`${lastId(cluster)} is adopted. Next, turn on the protections that it lacks`}>
+      <Group mt={4}>
+        <Secure cluster={cluster} primary />
+      </Group>
+    </Notice>
   )
 }
 

@@ -92,7 +92,12 @@ export function ClusterGuide({ cluster, nodes }: { cluster: Schemas['Cluster']; 
                     <Secure cluster={name} primary />
                   </Group>
                 )}
-                {stage === 'adopt' && <Adopt cluster={name} />}
+                {stage === 'adopt' && (
+                  <Group gap="xs">
+                    <Secure cluster={name} />
+                    <Adopt cluster={cluster} />
+                  </Group>
+                )}
                 {stage === 'replace' && <StartRotation cluster={cluster} takeover />}
               </Group>
               {stage === 'replace' && !mayReplace && (

@@ -29,3 +29,8 @@ test.each([
   const given = [[{ ...node, ...change }], { nodes: [{ node: 'n1', ...report }] }, onboarded]
   expect(stageOf(...(given as unknown as Parameters<typeof stageOf>)).stage).toBe(stage)
 })
+
+test('a node without TLS does not hold up the adoption of the others', () => {
+  const given = [[node, { ...node, name: 'n2', stores: [] }], {}, false]
+  expect(stageOf(...(given as unknown as Parameters<typeof stageOf>))).toEqual({ stage: 'adopt', behind: [node] })
+})

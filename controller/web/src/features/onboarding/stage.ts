@@ -22,7 +22,9 @@ export type Stage =
   | 'prove'
 
 const hasStore = (is: (store: Store) => boolean) => (node: Node) => !!node.stores?.some(is)
-export const servesForeign = hasStore((store) => !!store.leafSha256 && !store.wantedSha256)
+const isForeign = (store: Store) => !!store.leafSha256 && !store.wantedSha256
+export const servesForeign = hasStore(isForeign)
+export const servesForeignCql = hasStore((store) => isForeign(store) && !store.name.endsWith('/internode'))
 export const lacksFiles = hasStore(({ state }) => state === 'absent')
 const lacksTls = (node: Node) => !node.stores?.length
 const neverProved = hasStore(({ state, provenSha256 }) => state !== 'proven' && !provenSha256)
@@ -73,10 +75,10 @@ export function stageOf(nodes: Node[], report: Report, onboarded: boolean): { st
     ],
     ['names', (node) => unnamed.includes(node)],
     ['mode', ({ agent }) => agent.mode !== 'manage'],
-    ['mixed', (node) => takeover && (lacksFiles(node) || lacksTls(node))],
+    ['mixed', (node) => takeover && lacksFiles(node)],
     ['install', lacksFiles],
     ['stopped', ({ instance }) => !instance.running],
-    ['secure', lacksTls],
+    ['secure', (node) => !takeover && lacksTls(node)],
     ['adopt', (node) => servesForeign(node) && !onboarded],
     ['trust', (node) => servesForeign(node) && (lagsBehind(node) || !!node.claim)],
     ['restart', (node) => takeover && findingsOf(node).some(({ code }) => code === restartFinding)],
