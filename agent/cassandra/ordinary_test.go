@@ -34,6 +34,25 @@ func blocking(fs []cassandra.Finding) (out []string) {
 	return out
 }
 
+func TestTwoSpellingsOfOnePairAreOneStore(t *testing.T) {
+	f := newFolder(t)
+	for _, name := range []string{"ks.p12", "ts.p12"} {
+		if err := os.WriteFile(filepath.Join(f.tls, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Symlink("ts.p12", filepath.Join(f.tls, "link.p12")); err != nil {
+		t.Fatal(err)
+	}
+
+	i, fs := f.read("listen_address: 10.0.0.1\n" +
+		section("server_encryption_options", append(f.store("./ks.p12", "link.p12"), "internode_encryption: all")...) +
+		section("client_encryption_options", append(f.store("ks.p12", "ts.p12"), "enabled: true", "require_client_auth: true")...))
+	if len(i.Stores) != 1 || !i.Stores[0].Manageable {
+		t.Errorf("got %d stores and the blockers %v, want one manageable store", len(i.Stores), blocking(fs))
+	}
+}
+
 func TestATruststoreThatNobodyLoadsIsNoMatter(t *testing.T) {
 	for name, c := range map[string]struct {
 		client []string

@@ -19,7 +19,7 @@ func (r *reader) stores() {
 	switch {
 	case i.PeerTrust() != tlschange.NoPeerCA:
 		r.peerStores(client)
-	case server && client && shared(&i.Internode, &i.Client):
+	case server && client && r.shared(&i.Internode, &i.Client):
 		r.store(StoreNode, &i.Internode, &i.Client)
 	default:
 		var a, b *Store
@@ -39,10 +39,31 @@ func (r *reader) stores() {
 }
 
 // shared reports whether both sections load the same pair of files. It ignores a truststore that CQL does not load.
-func shared(server, client *Section) bool {
-	return server.keystore == client.keystore && server.format == client.format && server.format != "" &&
-		bytes.Equal(server.keystorePass, client.keystorePass) &&
-		(!client.loadsTrust() || server.truststore == client.truststore && bytes.Equal(server.truststorePw, client.truststorePw))
+func (r *reader) shared(server, client *Section) bool {
+	if server.format == "" || server.format != client.format {
+		return false
+	}
+	if !r.isSameFile(server.keystore, client.keystore) || !bytes.Equal(server.keystorePass, client.keystorePass) {
+		return false
+	}
+	if !client.loadsTrust() {
+		return true
+	}
+	return r.isSameFile(server.truststore, client.truststore) && bytes.Equal(server.truststorePw, client.truststorePw)
+}
+
+// isSameFile compares two paths of cassandra.yaml. An operator may write a relative path or a link, where securing writes the real one.
+func (r *reader) isSameFile(a, b string) bool {
+	if a == b {
+		return true
+	}
+
+	realA, errA := filepath.EvalSymlinks(r.absolute(a))
+	realB, errB := filepath.EvalSymlinks(r.absolute(b))
+	if errA != nil || errB != nil {
+		return false
+	}
+	return filepath.IsAbs(realA) && realA == realB
 }
 
 // overlap blocks two stores that share only one file, because writing one store would silently change the other.
