@@ -143,11 +143,13 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 	if foreign || inst != nil && inst.PeerTrust() != tlschange.NoPeerCA { // the ring may use another CA, so trust what this node's Cassandra trusts
 		q.Roots = append(q.Roots, install.Trusted(storeFor(inst, t.GetPort().GetKind()))...)
 	}
+	var companyRoots []*x509.Certificate
 	if q.Kind == agentv1.PortKind_PORT_KIND_CQL {
-		q.Roots = append(q.Roots, n.companyFile().Roots()...)
+		companyRoots = n.companyFile().Roots()
 	}
+	q.Roots = append(q.Roots, companyRoots...)
 	r := n.probeAt(ctx, q, addressesOf(t, inst))
-	if foreign && isForClientsToJudge(q, r) {
+	if knowsIssuer := !foreign && len(companyRoots) > 0; !knowsIssuer && isForClientsToJudge(q, r) {
 		r.Untrusted = ""
 	}
 	p.Verdict, p.Detail, p.Took = r.Verdict, clip.Bytes(r.Detail, 1024), durationpb.New(r.Took)
