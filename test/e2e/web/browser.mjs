@@ -123,8 +123,7 @@ export async function typeName(dialog) {
 }
 
 /** Confirms each step of the open dialog, and fails on a refusal. Returns the code blocks of its result. */
-export async function confirm(page) {
-  const dialog = page.getByRole('dialog')
+export async function confirm(page, dialog = page.getByRole('dialog')) {
   const next = dialog.locator('[type=submit]')
   for (let step = 0; step < 8; step++) {
     await dialog.locator('[data-loading], [aria-busy=true]').first().waitFor({ state: 'detached' })

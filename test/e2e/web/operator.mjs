@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { after } from 'node:test'
 import { connect } from 'node:tls'
-import { act, browser, button, confirm, fill, look, saved, scenario, see, submit, visit } from './browser.mjs'
+import { act, browser, button, confirm, field, fill, look, saved, scenario, see, submit, visit } from './browser.mjs'
 import { admin, createUser, eventually, logIn, tenant } from './system.mjs'
 
 const nodes = JSON.parse(process.env.CSM_NODES)
@@ -52,7 +52,15 @@ scenario('legacy: an operator adopts a cluster, and a security officer confirms 
   await submit(page, 'Add the names')
   await button(page, 'Adopt').waitFor()
   await look(page, 'cluster-adopt')
-  await submit(page, 'Adopt', { Reason })
+  const securing = await act(page, 'Secure', { Reason })
+  await securing.locator('[type=submit]').click()
+  await button(securing, 'Adopt the cluster').click()
+  const adopting = page.getByRole('dialog', { name: 'Adopt legacy' })
+  await see(adopting, 'Clients that pin or trust only the present certificates')
+  await see(adopting, 'CSM does not wait for you')
+  await field(adopting, 'Reason').fill(Reason)
+  await look(page, 'cluster-adopt-first')
+  await confirm(page, adopting)
   await see(page, 'A security officer or an administrator confirms')
   const officer = await logIn(await createUser('sam', 'security-officer', tenant))
   await visit(officer, `/${tenant}/clusters/legacy`)
@@ -61,6 +69,10 @@ scenario('legacy: an operator adopts a cluster, and a security officer confirms 
   await page.getByRole('img', { name: '1 of 1 nodes proved' }).waitFor(restarts)
   await button(officer, 'Finish the take-over').waitFor(restarts)
   await look(officer, 'cluster-takeover')
+  await see(page, 'legacy is adopted')
+  await (await act(page, 'Secure', { Reason })).locator('[type=submit]').click()
+  await see(page.getByRole('dialog'), /^Pass 1/)
+  await page.keyboard.press('Escape')
   await submit(officer, 'Finish the take-over', { Reason })
   await page.getByRole('table', { name: 'Recent changes' }).getByText('Take-over').first().waitFor(restarts)
   await officer.context().close()
