@@ -268,7 +268,7 @@ func TestACQLPortThatAsksForCertificatesMustAcceptTheAgents(t *testing.T) {
 		"it asks for no certificate": {member(1, self), "false", false},
 	} {
 		c.node.Stores[0].Store, c.node.Stores[0].State = "client", agentv1.InstallState_INSTALL_STATE_FOREIGN
-		c.node.Instance.Client.ClientAuth = c.clientAuth
+		c.node.Instance.Client.ClientAuth, c.node.Stores[0].OtherCa = c.clientAuth, &agentv1.OtherCA{}
 
 		got := codes(readiness.Judge([]readiness.Node{c.node}, now).Nodes[0])
 		if slices.Contains(got, "blocker cql-refuses-agents") != c.want {

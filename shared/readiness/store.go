@@ -232,7 +232,7 @@ func (j *judge) trust(s *agentv1.StoreFacts, leaf *Found) {
 // acceptsAgents checks a CQL port that asks for client certificates and serves another CA's leaf. Until the take-over, each agent
 // shows that port the certificate of its own CQL port.
 func (j *judge) acceptsAgents(s *agentv1.StoreFacts, own *Found) {
-	if s.State != agentv1.InstallState_INSTALL_STATE_FOREIGN || s.OtherCa != nil {
+	if s.State != agentv1.InstallState_INSTALL_STATE_FOREIGN || len(s.OtherCa.GetRootSha256()) > 0 {
 		return
 	}
 	if asks := j.node.Instance.GetClient().GetClientAuth(); asks == "" || asks == "false" {
