@@ -13720,7 +13720,7 @@ components:
           minimum: 0
           type: integer
         internodeProof:
-          description: 'what verifies the trust of its internode port: handshake, reload or none'
+          description: 'what verifies the trust of its internode port: handshake, reload or none; plaintext if a take-over passes over a node without TLS'
           type: string
         name:
           type: string

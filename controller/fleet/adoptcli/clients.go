@@ -21,6 +21,11 @@ func (r ring) hasCanary() bool {
 	return len(others) > 1 && slices.ContainsFunc(r.Plan.Clients, func(c api.PlanClient) bool { return c.Seen })
 }
 
+// hasUnseenClients reports whether an agent cannot list its clients, as on a ring with logins. Only a person then ends the wait.
+func (r ring) hasUnseenClients() bool {
+	return slices.ContainsFunc(r.Plan.Clients, func(c api.PlanClient) bool { return c.Name == "unseen" })
+}
+
 // warnOfClients says which clients fail, what they need, and how long the operator has. No client can pin the next certificate,
 // because its key is made during the install.
 func (p plan) warnOfClients(line func(string, ...any), csm func(words string) string) {
@@ -41,9 +46,12 @@ func (p plan) warnOfClients(line func(string, ...any), csm func(words string) st
 		line("The agents have seen no TLS client in the last day. They can miss a short connection.")
 	}
 
-	if p.hasCanary {
-		line("No certificate changes until you confirm. Then one node changes, and the others wait until its clients have reconnected.")
-	} else {
+	switch {
+	case !p.hasCanary:
 		line("No certificate changes until you confirm. After that, CSM does not wait for you to change a client.")
+	case p.hasUnseenClients:
+		line("No certificate changes until you confirm. Then one node changes, and the others wait for you, because CSM cannot see the clients.")
+	default:
+		line("No certificate changes until you confirm. Then one node changes, and the others wait until its clients have reconnected.")
 	}
 }

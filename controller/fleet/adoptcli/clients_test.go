@@ -17,6 +17,8 @@ func TestThePlanPromisesClientsOnlyTheTimeThatTheyGet(t *testing.T) {
 		"no client is seen": {func(*ring) {}, []string{"pins a node's certificate", "seen no TLS client", goesOn}},
 		"a client is seen":  {func(r *ring) { r.Plan.Clients = seen }, []string{"client: 10.4.0.17", waits}},
 		"one node has TLS":  {func(r *ring) { r.Plan.Clients = seen; withoutTLS(r, "plaintext") }, []string{"client: 10.4.0.17", goesOn}},
+		"the agents have no login": {func(r *ring) { r.Plan.Clients = []api.PlanClient{{Name: "unseen", Seen: true}} },
+			[]string{"the others wait for you", "csm rotation resume --except unseen"}},
 		"only links have TLS": {func(r *ring) { each(r, func(n *api.Node) { n.Stores[0].Name = n.Name + "/stores/internode" }) },
 			[]string{"no known client must change"}},
 	} {

@@ -37,7 +37,7 @@ type plan struct {
 	change cli.Change
 	impact api.PlanImpact
 	// affectsClients is true if a CQL port gets another certificate. hasCanary is true if the take-over waits for clients after one node.
-	affectsClients, hasCanary bool
+	affectsClients, hasCanary, hasUnseenClients bool
 }
 
 type step struct {
@@ -94,7 +94,12 @@ func makePlan(r ring) plan {
 		}
 		add(false, "Replace the key and certificate of %s, reload, and prove each port. A node that fails is rolled back.",
 			nodeList(r, func(n api.Node) bool { return hasStore(n, isForeign) }))
-		if p.affectsClients, p.hasCanary = r.affectsClients(), r.hasCanary(); p.hasCanary {
+
+		p.affectsClients, p.hasCanary, p.hasUnseenClients = r.affectsClients(), r.hasCanary(), r.hasUnseenClients()
+		if p.hasCanary && p.hasUnseenClients {
+			add(true, "After the first node, check that your applications reach it. Then run `%s` in another terminal.",
+				health.NewCommand(p.Cluster, "csm rotation resume --except unseen --reason ...").Line)
+		} else if p.hasCanary {
 			add(true, "If it waits for clients after the first node, let them reconnect. `%s` shows how to skip one.",
 				health.NewCommand(p.Cluster, "csm rotation explain").Line)
 		}

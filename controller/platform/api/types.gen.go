@@ -2876,7 +2876,7 @@ type PlanImpact struct {
 type PlanMember struct {
 	HostID         string   `json:"hostId"`
 	Incarnation    int      `json:"incarnation,omitzero"`
-	InternodeProof string   `json:"internodeProof,omitzero"` // what verifies the trust of its internode port: handshake, reload or none
+	InternodeProof string   `json:"internodeProof,omitzero"` // what verifies the trust of its internode port: handshake, reload or none; plaintext if a take-over passes over a node without TLS
 	Name           string   `json:"name"`
 	Node           string   `json:"node,omitzero"`
 	State          string   `json:"state"`

@@ -48,7 +48,7 @@ func (r row) kind() hosts.Kind {
 }
 
 func (r row) expected() (want expected) {
-	if r[links] != "none" { // the peer CA would cost further restarts
+	if r.kind().HasTLS() { // the adoption keeps its way back
 		want.off = append(want.off, "nodes-only")
 	}
 	if r[goal] == "passwords" {

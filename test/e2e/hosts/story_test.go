@@ -33,6 +33,7 @@ func tell(t *testing.T, kind hosts.Kind, want expected) {
 
 	if kind.HasTLS() {
 		s.adopt()
+		s.retire()
 		s.check("the adoption")
 	}
 
@@ -211,6 +212,7 @@ func (s *story) adopt() {
 
 	const command = "cluster adopt shop --bake 0s"
 	words := strings.Fields(command + " --reason test --timeout 15m --plan " + s.planOf(command+" --dry-run"))
+	needsWord := strings.Contains(s.run(command+" --dry-run"), giveWord)
 
 	ended := make(chan error, 1)
 	go func() {
@@ -218,14 +220,21 @@ func (s *story) adopt() {
 		ended <- err
 	}()
 
-	// The second node waits until the application has reconnected to the first.
+	// The second node waits until the application has reconnected to the first, or until the operator says so.
 	for len(ended) == 0 {
 		time.Sleep(5 * time.Second)
 		s.deploy()
+
+		if status, _ := s.CSM(s.ctx, "rotation", "explain"); needsWord && strings.Contains(status, "[canary]") { // it may not have begun
+			s.run(giveWord + " --reason test --yes")
+			needsWord = false
+		}
 	}
 	s.must(<-ended)
-	s.retire()
 }
+
+// giveWord is the plan's step for clients that the agents cannot list.
+const giveWord = "rotation resume --except unseen"
 
 func (s *story) retire() {
 	s.run("rotation retire --reason test --wait --timeout 10m --plan " + s.planOf("rotation retire --dry-run --wait"))

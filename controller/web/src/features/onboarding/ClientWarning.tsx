@@ -10,6 +10,16 @@ import { Note } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
 import { servesForeignCql } from './stage'
 
+function describeWait(changingNodes: number, clients: Schemas['PlanClient'][]) {
+  if (changingNodes < 2 || !clients.some(({ seen }) => seen)) {
+    return 'Once the take-over has started, CSM does not wait for you to change a client.'
+  }
+  if (clients.some(({ name }) => name === 'unseen')) {
+    return 'The take-over changes one node. CSM cannot see the clients, so the others wait until you have checked them.'
+  }
+  return 'The take-over changes one node, and the others wait until its clients have reconnected.'
+}
+
 /** Says which clients fail after a take-over, what they need, and how long the operator has. */
 export function ClientWarning({ cluster: { name, authority, trustDomain } }: { cluster: Schemas['Cluster'] }) {
   const changing = useList(api.listNodes, name, { whole: true, follows: [name] }).data?.filter(servesForeignCql)
@@ -26,7 +36,6 @@ export function ClientWarning({ cluster: { name, authority, trustDomain } }: { c
   if (changing?.length === 0) return null
 
   const signer = other || authority
-  const hasCanary = (changing?.length ?? 0) > 1 && plan?.clients?.some(({ seen }) => seen)
   return (
     <Notice tone="warn" title="Clients that pin or trust only the present certificates fail after the take-over">
       <Text>
@@ -44,13 +53,7 @@ export function ClientWarning({ cluster: { name, authority, trustDomain } }: { c
       {plan && !plan.clients?.length && (
         <Note>The agents have seen no TLS client in the last day. They can miss a short connection.</Note>
       )}
-      {plan && (
-        <Text>
-          {hasCanary
-            ? 'The take-over changes one node, and the others wait until its clients have reconnected.'
-            : 'Once the take-over has started, CSM does not wait for you to change a client.'}
-        </Text>
-      )}
+      {plan && <Text>{describeWait(changing?.length ?? 0, plan.clients ?? [])}</Text>}
     </Notice>
   )
 }

@@ -1,1 +1,0 @@
-import{Tl as e,Uc as t,pt as n,vl as r}from"./index-Cnd60Abd.js";var i=e(r(),1),a=t();function o({facts:e}){return a.jsx(`dl`,{className:n.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};
