@@ -17,10 +17,33 @@ const (
 // SmallDatacenter is the most nodes of a data centre that gets OneReplica.
 const SmallDatacenter = 2
 
+// Differ reports whether both levels are known and are not the same.
+//
+// Deprecated: tlschange.Options declares this key.
+func Differ(a, b string) bool { return a != b && a != "" && b != "" }
+
+// MayChange reports whether CSM may make this change. It leaves alone any other level that an operator has chosen.
+//
+// Deprecated: tlschange.Options declares this key.
+func MayChange(from, to string) bool {
+	isOurs := func(level string) bool { return level == Default || level == OneReplica }
+	return !Differ(from, to) || isOurs(from) && isOurs(to)
+}
+
 // Inherit returns the level of a node that gets logins in a data centre whose nodes have the level model.
 func Inherit(own, model string) string {
 	if own == Default && model == OneReplica {
 		return OneReplica
 	}
 	return own
+}
+
+// Written returns the value for cassandra.yaml. It is empty for the default, which needs no line.
+//
+// Deprecated: tlschange.Options declares this key.
+func Written(level string) string {
+	if level == Default {
+		return ""
+	}
+	return level
 }

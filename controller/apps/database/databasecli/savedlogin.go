@@ -16,7 +16,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
-	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectioncli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -54,7 +53,7 @@ func (x cqlsh) withSavedPassword() error {
 
 	contents := bundlefile.Contents{CreateTime: x.Now(), Anchors: anchors, Nodes: []bundlefile.Address{node},
 		Username: login.Role, Password: login.Password}
-	if protectioncli.HasTLSWithoutCertificates(x.Session, x.cluster) {
+	if cli.HasTLSWithoutCertificates(x.Session, x.cluster) {
 		return x.runWithoutCertificate(contents)
 	}
 

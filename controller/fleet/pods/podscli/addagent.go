@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/manifest"
-	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectioncli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -81,7 +80,7 @@ func AddAgent(a *cli.App) *cobra.Command {
 
 // leftOut keeps a new data centre from refusing the clients that the rest of its cluster serves.
 func leftOut(s *cli.Session, cluster string) []string {
-	if protectioncli.HasTLSWithoutCertificates(s, cluster) {
+	if cli.HasTLSWithoutCertificates(s, cluster) {
 		return []string{tlschange.ClientCertificates}
 	}
 	return nil

@@ -114,21 +114,6 @@ func Prove(s *cli.Session, cluster string) (api.ClusterProtections, json.RawMess
 	return ask(s, op.ProveProtections(cluster), func(p api.ClusterProtections) []string { return p.Proving })
 }
 
-// HasTLSWithoutCertificates reports whether all nodes are known to require TLS from their clients, and none a certificate.
-// It is false if the caller may not read that.
-func HasTLSWithoutCertificates(s *cli.Session, cluster string) bool {
-	known, _, err := cli.Get(s, op.GetProtections(cluster))
-	if err != nil {
-		return false
-	}
-
-	states := map[string]string{}
-	for _, p := range known.Protections {
-		states[p.Name] = p.State
-	}
-	return states[tlschange.ClientTLS] == "on" && states[tlschange.ClientCertificates] == "off"
-}
-
 // Lost returns an error if a node runs without a required protection, or would after a restart.
 func Lost(p api.ClusterProtections) error {
 	for _, c := range p.Conditions {
