@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -116,6 +117,18 @@ func (s halfSecured) createSchema() {
 	s.run("cluster create shop --ca root")
 }
 
+// trustCompany gives the application what it needs for the certificates with which the hosts begin.
+func (s halfSecured) trustCompany() {
+	if s.cluster.ClientTLS == "" {
+		return
+	}
+
+	company, err := os.ReadFile(s.cluster.CompanyCA())
+	s.must(err)
+	s.tls = &tls.Config{RootCAs: x509.NewCertPool()}
+	s.tls.RootCAs.AppendCertsFromPEM(company)
+}
+
 func (s halfSecured) flags() string {
 	flags := "--quiet-period 0s"
 	if !s.cluster.Logins {
@@ -157,6 +170,37 @@ func (s halfSecured) expectAdoption(plan api.MigrationPlan) {
 		s.t.Fatalf("got the remedy %q, want one with %q", got, want)
 	}
 }
+
+func (s halfSecured) adopt() {
+	if s.tls != nil {
+		s.trust("root")
+	}
+
+	const command = "cluster adopt shop --bake 0s"
+	words := strings.Fields(command + " --reason test --timeout 15m --plan " + s.planOf(command+" --dry-run"))
+	needsWord := strings.Contains(s.run(command+" --dry-run"), giveWord)
+
+	ended := make(chan error, 1)
+	go func() {
+		_, err := s.CSM(s.ctx, words...)
+		ended <- err
+	}()
+
+	// The second node waits until the application has reconnected to the first, or until the operator says so.
+	for len(ended) == 0 {
+		time.Sleep(5 * time.Second)
+		s.deploy()
+
+		if status, _ := s.CSM(s.ctx, "rotation", "explain"); needsWord && strings.Contains(status, "[canary]") { // it may not have begun
+			s.run(giveWord + " --reason test --yes")
+			needsWord = false
+		}
+	}
+	s.must(<-ended)
+}
+
+// giveWord is the plan's step for clients that the agents cannot list.
+const giveWord = "rotation resume --except unseen"
 
 // secure does for the application what each wait asks for, and nothing earlier.
 func (s halfSecured) secure() {

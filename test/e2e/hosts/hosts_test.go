@@ -44,20 +44,6 @@ func TestOneHardenedNodeWithGuardrailsAndRemoteJMX(t *testing.T) {
 	})
 }
 
-func TestTwoRegionsOf41WithOtherPortsAndLogins(t *testing.T) {
-	tell(t, hosts.TwoRegions, expected{
-		leftOut: map[string]string{"post-quantum": "5.0.4", "endpoints": "--add endpoints"},
-		off:     []string{"post-quantum"},
-	})
-}
-
-func TestTwoIPv6NodesWithACompanysCertificates(t *testing.T) {
-	tell(t, hosts.Encrypted, expected{
-		leftOut: map[string]string{"nodes-only": "--add nodes-only", "endpoints": "--add endpoints"},
-		off:     []string{"nodes-only"},
-	})
-}
-
 func TestTwoNodesOf40WithBlankAddresses(t *testing.T) {
 	tell(t, hosts.Oldest, expected{
 		skip:     "replication,superuser,logins,permissions,retire",
@@ -68,6 +54,6 @@ func TestTwoNodesOf40WithBlankAddresses(t *testing.T) {
 	})
 }
 
-func TestTwoNodesOf60WithAPasswordPolicy(t *testing.T) {
+func TestTwoIPv6NodesOf60WithOtherPortsAndAPasswordPolicy(t *testing.T) {
 	tell(t, hosts.Newest, expected{})
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -30,12 +29,6 @@ func tell(t *testing.T, kind hosts.Kind, want expected) {
 		s.join(h, "--mode manage --allow edit,restart")
 	}
 	s.check("the join")
-
-	if kind.HasTLS() {
-		s.adopt()
-		s.retire()
-		s.check("the adoption")
-	}
 
 	s.secure()
 	s.check("the securing")
@@ -63,25 +56,9 @@ func tell(t *testing.T, kind hosts.Kind, want expected) {
 
 // createSchema makes what the cluster had before CSM, and starts the application where it can live through a restart.
 func (s *story) createSchema() {
-	replication := `{'class': 'NetworkTopologyStrategy', 'dc1': 2}`
-	if slices.Contains(s.cluster.Datacenters, "dc2") {
-		replication = `{'class': 'NetworkTopologyStrategy', 'dc1': 2, 'dc2': 1}`
-	}
-	statements := []string{`CREATE KEYSPACE IF NOT EXISTS shop WITH replication = ` + replication}
+	const keyspace = `CREATE KEYSPACE IF NOT EXISTS shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2}`
+	s.must(s.eventually(func() error { return plainring.Exec(s.as(s.admin), keyspace) }))
 
-	s.trustCompany()
-	if s.cluster.Logins {
-		s.admin, s.passwords = "cassandra", map[string]string{"cassandra": "cassandra", "shop": "theirs"}
-		statements = append(statements,
-			`CREATE ROLE IF NOT EXISTS shop WITH LOGIN = true AND PASSWORD = 'theirs'`, `GRANT ALL ON ALL KEYSPACES TO shop`,
-			`ALTER KEYSPACE system_auth WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1, 'dc2': 1}`)
-	}
-	s.must(s.eventually(func() error { return plainring.Exec(s.as(s.admin), statements...) }))
-
-	if s.cluster.Logins {
-		_, err := s.cluster.Hosts[0].Nodetool(s.ctx, "repair --full system_auth")
-		s.must(err)
-	}
 	if len(s.cluster.Hosts) > 1 {
 		s.deploy()
 	}
@@ -90,18 +67,6 @@ func (s *story) createSchema() {
 	var err error
 	s.pages, err = s.ConnectPager(s.ctx)
 	s.must(err)
-}
-
-// trustCompany gives the application what it needs for the certificates with which the hosts begin.
-func (s *story) trustCompany() {
-	if s.cluster.ClientTLS == "" {
-		return
-	}
-
-	company, err := os.ReadFile(s.cluster.CompanyCA())
-	s.must(err)
-	s.tls = &tls.Config{RootCAs: x509.NewCertPool()}
-	s.tls.RootCAs.AppendCertsFromPEM(company)
 }
 
 // deploy starts the application, or gives it today's settings.
@@ -120,12 +85,6 @@ func (s *story) deploy() {
 
 func (s *story) examine() {
 	command := "examine " + s.cluster.Hosts[0].CQL() + " --probe-timeout 20s"
-	if s.cluster.ClientTLS != "" {
-		command += " --ca-file " + s.cluster.CompanyCA()
-	}
-	if s.cluster.Logins {
-		command += " --try-default-password"
-	}
 	s.run(command)
 
 	var report examine.Report
@@ -134,14 +93,9 @@ func (s *story) examine() {
 		s.t.Errorf("nodes that examine finds: got %d, want %d", got, want)
 	}
 
-	for id, want := range map[string]bool{
-		"node-authentication":      !s.cluster.Logins,
-		"node-internode-encrypted": true, // also with TLS, because `optional` is not set
-		"node-client-encrypted":    s.cluster.ClientTLS == "",
-	} {
-		got := slices.ContainsFunc(report.Problems, func(p *examine.Problem) bool { return p.ID == id })
-		if got != want {
-			s.t.Errorf("examine has the problem %s: got %t, want %t", id, got, want)
+	for _, id := range []string{"node-authentication", "node-internode-encrypted", "node-client-encrypted"} {
+		if !slices.ContainsFunc(report.Problems, func(p *examine.Problem) bool { return p.ID == id }) {
+			s.t.Errorf("the problem %s: got none, want examine to find it", id)
 		}
 	}
 }
@@ -205,44 +159,13 @@ func (s *story) useOnly(ca string) {
 	s.trust(ca)
 }
 
-func (s *story) adopt() {
-	if s.tls != nil {
-		s.trust("root")
-	}
-
-	const command = "cluster adopt shop --bake 0s"
-	words := strings.Fields(command + " --reason test --timeout 15m --plan " + s.planOf(command+" --dry-run"))
-	needsWord := strings.Contains(s.run(command+" --dry-run"), giveWord)
-
-	ended := make(chan error, 1)
-	go func() {
-		_, err := s.CSM(s.ctx, words...)
-		ended <- err
-	}()
-
-	// The second node waits until the application has reconnected to the first, or until the operator says so.
-	for len(ended) == 0 {
-		time.Sleep(5 * time.Second)
-		s.deploy()
-
-		if status, _ := s.CSM(s.ctx, "rotation", "explain"); needsWord && strings.Contains(status, "[canary]") { // it may not have begun
-			s.run(giveWord + " --reason test --yes")
-			needsWord = false
-		}
-	}
-	s.must(<-ended)
-}
-
-// giveWord is the plan's step for clients that the agents cannot list.
-const giveWord = "rotation resume --except unseen"
-
 func (s *story) retire() {
 	s.run("rotation retire --reason test --wait --timeout 10m --plan " + s.planOf("rotation retire --dry-run --wait"))
 }
 
 func (s *story) secure() {
 	flags := "--quiet-period 0s"
-	if s.want.skip == "" && !s.cluster.Logins {
+	if s.want.skip == "" {
 		flags += " --app shop"
 	}
 	flags += s.readPlan(flags)
@@ -413,16 +336,14 @@ func (s *story) goBack() {
 	s.run("migration rollback --reason test --yes")
 	s.isSecured = false
 
-	if s.cluster.ClientTLS == "" {
-		_, err := s.Until(s.ctx, func(m plainring.Status) bool { return m.Waiting("tls-client") != "" })
-		s.must(err)
-		s.tls = nil
-		s.deploy()
-	}
-
-	_, err := s.Until(s.ctx, plainring.State("rolled-back"))
+	_, err := s.Until(s.ctx, func(m plainring.Status) bool { return m.Waiting("tls-client") != "" })
 	s.must(err)
-	if s.want.skip == "" && !s.cluster.Logins {
+	s.tls = nil
+	s.deploy()
+
+	_, err = s.Until(s.ctx, plainring.State("rolled-back"))
+	s.must(err)
+	if s.want.skip == "" {
 		s.run("db disconnect --plan " + s.planOf("db disconnect --dry-run"))
 	}
 }

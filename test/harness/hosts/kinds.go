@@ -65,8 +65,6 @@ const (
 	Named Addressing = "named"
 	// Blank leaves the addresses out, so that Cassandra resolves the host's name.
 	Blank Addressing = "blank"
-	// TwoNetworks listens on a private address and broadcasts a public one. The CQL port listens on all addresses.
-	TwoNetworks Addressing = "two-networks"
 	// Translated listens on a private address that no other host reaches. A router translates the public one, as in a cloud.
 	Translated Addressing = "translated"
 )
@@ -120,22 +118,6 @@ read_consistency_levels_disallowed: [ALL, EACH_QUORUM]
 write_consistency_levels_disallowed: [ALL, ANY, EACH_QUORUM]`,
 	}
 
-	TwoRegions = Kind{
-		Release:     ring.Previous,
-		Datacenters: []string{"dc1", "dc2"},
-		Addressing:  TwoNetworks,
-		Ports:       Ports{Internode: 17000, CQL: 19042, JMX: 17199},
-		Logins:      true,
-	}
-
-	Encrypted = Kind{
-		Release:     ring.Release{Version: ring.Version},
-		Datacenters: []string{"dc1", "dc1"},
-		Addressing:  IPv6,
-		ClientTLS:   Company,
-		Links:       "all",
-	}
-
 	Oldest = Kind{
 		Release:     ring.Oldest,
 		Datacenters: []string{"dc1", "dc1"},
@@ -153,7 +135,8 @@ write_consistency_levels_disallowed: [ALL, ANY, EACH_QUORUM]`,
 	Newest = Kind{
 		Release:     ring.Newest,
 		Datacenters: []string{"dc1", "dc1"},
-		Addressing:  Numeric,
+		Addressing:  IPv6,
+		Ports:       Ports{Internode: 17000, CQL: 19042, JMX: 17199},
 		Packaged:    true,
 		YAML: `password_policy:
   validator_class_name: CassandraPasswordValidator

@@ -70,7 +70,7 @@ func (k Kind) networks(number int) []netip.Prefix {
 	if k.Addressing == IPv6 {
 		return []netip.Prefix{netip.MustParsePrefix(fmt.Sprintf("fd77::%d/64", number))}
 	}
-	if k.Addressing == TwoNetworks || k.Addressing == Translated {
+	if k.Addressing == Translated {
 		return []netip.Prefix{private, public}
 	}
 	return []netip.Prefix{private}
