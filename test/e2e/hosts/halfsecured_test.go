@@ -92,7 +92,8 @@ func (s halfSecured) tell() {
 
 func (s halfSecured) createSchema() {
 	replication := `{'class': 'NetworkTopologyStrategy', 'dc1': 3}`
-	if slices.Contains(s.cluster.Datacenters, "dc2") {
+	hasTwoDatacenters := slices.Contains(s.cluster.Datacenters, "dc2")
+	if hasTwoDatacenters {
 		replication = `{'class': 'NetworkTopologyStrategy', 'dc1': 2, 'dc2': 1}`
 	}
 	statements := []string{`CREATE KEYSPACE IF NOT EXISTS shop WITH replication = ` + replication}
@@ -101,20 +102,31 @@ func (s halfSecured) createSchema() {
 		s.admin, s.passwords = "cassandra", map[string]string{"cassandra": "cassandra", "shop": "theirs"}
 		statements = append(statements, `CREATE ROLE IF NOT EXISTS shop WITH LOGIN = true AND PASSWORD = 'theirs'`, `GRANT ALL ON ALL KEYSPACES TO shop`)
 	}
-	if s.row[logins] == "replicated" {
-		statements = append(statements, `ALTER KEYSPACE system_auth WITH replication = `+replication)
-	}
-
 	s.consistency = gocql.Quorum
 	s.trustCompany()
-	s.must(s.eventually(func() error { return plainring.Exec(s.as(s.admin), statements...) }))
+
 	if s.row[logins] == "replicated" {
-		_, err := s.cluster.Hosts[0].Nodetool(s.ctx, "repair --full system_auth")
-		s.must(err)
+		s.replicateRoles(replication)
+	} else if s.cluster.Logins && hasTwoDatacenters { // with one replica in all, a role could log in to only one of them
+		s.replicateRoles(`{'class': 'NetworkTopologyStrategy', 'dc1': 1, 'dc2': 1}`)
 	}
+	s.must(s.eventually(func() error { return plainring.Exec(s.as(s.admin), statements...) }))
 
 	s.deploy()
 	s.run("cluster create shop --ca root")
+}
+
+func (s halfSecured) replicateRoles(replication string) {
+	s.must(s.eventually(func() error {
+		return plainring.Exec(s.as(s.admin), `ALTER KEYSPACE system_auth WITH replication = `+replication)
+	}))
+
+	for _, h := range s.cluster.Hosts {
+		s.must(s.eventually(func() error { // it fails until all nodes have the new schema
+			_, err := h.Nodetool(s.ctx, "repair --full system_auth")
+			return err
+		}))
+	}
 }
 
 // trustCompany gives the application what it needs for the certificates with which the hosts begin.
