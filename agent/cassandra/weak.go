@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // migrate begins the remedy for each weakness that a migration removes.
@@ -42,7 +43,11 @@ func (r *reader) weak(top *snakeyaml.Mapping) {
 				migrate+"once all peers and clients use TLS, set optional: false and restart node by node")
 		}
 		if s.ClientAuth != "true" {
-			say(Warning, "no-client-auth", s.Line, name+" lets anyone connect without a certificate",
+			severity, message := Warning, name+" lets anyone connect without a certificate"
+			if s == client && i.Authenticator == tlschange.Passwords { // a goal that operators choose
+				severity, message = Info, name+" requires no certificate, so a password is enough to log in"
+			}
+			say(severity, "no-client-auth", s.Line, message,
 				"once all who connect have a certificate with clientAuth, and the file that truststore names holds their CA, "+
 					"set require_client_auth: true and restart node by node")
 		}

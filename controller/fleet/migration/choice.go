@@ -45,9 +45,11 @@ func checkSkipped(names []string) error {
 func (m Migrations) checkAdded(s Spec) error {
 	addable := stageNames((*stage).canBeAdded)
 	for _, name := range s.Add {
-		if !slices.Contains(addable, name) || slices.Contains(s.Skip, name) {
-			return fault.New(fault.Invalid, "bad-stage", "%.40q cannot be added", name).
-				Do("use one of %s, and do not skip it", strings.Join(addable, ", "))
+		if !slices.Contains(addable, name) {
+			return fault.New(fault.Invalid, "bad-stage", "%.40q cannot be added", name).Do("use one of %s", strings.Join(addable, ", "))
+		}
+		if slices.Contains(s.Skip, name) {
+			return fault.New(fault.Invalid, "bad-stage", "%s cannot be both added and skipped", name).Do("name it only once")
 		}
 	}
 

@@ -54,6 +54,7 @@ func TestClientCertificatesAreLeftOutUntilTheOperatorAddsThem(t *testing.T) {
 	}
 	r.start()
 	r.stuckAt("connects with TLS", "")
+	wantText(t, "remedy", r.firstRemedy(), "leave out --add client-certificates")
 
 	r.must(r.set(migration.Resume, []string{"10.4.0.17"}, nil))
 	r.stuckAt("n1 has not refused a connection without a certificate", "n1 n2 n3")
@@ -141,5 +142,17 @@ func TestTheChoiceWaitsForTheUpgrade(t *testing.T) {
 
 	if _, err := r.Plan(t.Context(), r.spec); !fault.HasReason(err, "not-upgraded") {
 		t.Errorf("got %v, want not-upgraded", err)
+	}
+}
+
+func TestThePlanOfARingWithLoginsNamesNoClientFromBefore(t *testing.T) {
+	origin := withoutCertificates()
+	origin.Authenticator = tlschange.Passwords
+	r := toSecure(t, 1, origin)
+	r.nodes[0].clients = append(sessions("anonymous", 1), sessions("shop", 1)...)
+	r.stop()
+
+	if got := r.plan().Secure.Clients; len(got) != 1 || got[0].User != "shop" {
+		t.Errorf("got %+v, want only shop", got)
 	}
 }

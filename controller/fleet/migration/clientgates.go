@@ -103,6 +103,10 @@ func (s step) offerNoCertificates() string {
 		return ""
 	}
 
+	if slices.Contains(s.Spec.Add, StageClientCertificates) {
+		return ". If it cannot show a certificate, run `csm migration abort --reason ...`, and leave out --add " + StageClientCertificates
+	}
+
 	cluster := resource.Last(s.Spec.Cluster)
 	again := "`csm cluster secure " + cluster + " --skip " + strings.Join(append(slices.Clone(s.Spec.Skip), StageClientCertificates), ",") + "`"
 	return ". If it cannot show a certificate, run `csm migration abort --reason ...`, and then " + again + " with your other flags"

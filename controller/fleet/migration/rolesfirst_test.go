@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -97,6 +98,26 @@ func TestARingWithLoginsGetsItsRolesBeforeItsFirstRestart(t *testing.T) {
 	r.answer()
 	r.wantRelays("")
 	r.until(migration.Done)
+}
+
+func TestAgentsGetTimeToUseTheirNewLogin(t *testing.T) {
+	origin := withoutCertificates()
+	origin.Authenticator = tlschange.Passwords
+	r := withLogins(t, origin, "a1 a2 a3")
+	n1 := r.nodes[0]
+	n1.amend = func() { n1.Instance.Clients.Reason, n1.Instance.Clients.Unseen = "cql-no-login", "it has no login" }
+	r.stop()
+
+	r.start()
+	r.replicate()
+	for range 12 {
+		if r.turn(); r.waitsFor("clients-unknown") {
+			t.Fatalf("got %+v, want no wait for a person in the first minute", r.status().Awaits)
+		}
+	}
+
+	r.w.Log.Clock.Advance(3 * time.Minute)
+	r.stuckAt("n1 cannot list its clients", "")
 }
 
 func TestARingWithoutLoginsNeedsNoRelay(t *testing.T) {

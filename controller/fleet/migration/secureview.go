@@ -127,7 +127,7 @@ func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
 	}
 
 	impact := d.impactOnClients(d.members, tlschange.Encrypt, tlschange.Require)
-	for _, c := range d.applications() {
+	for _, c := range d.presentApplications() {
 		v.Clients = append(v.Clients, SecureClient{c.Address, c.User, driverOf(c), d.needsOf(c, impact)})
 	}
 
@@ -142,6 +142,14 @@ func isApplication(c ring.Client) bool { return c.Driver != ring.ControllerDrive
 
 func (f facts) applications() []ring.Client {
 	return slices.DeleteFunc(slices.Clone(f.clients().Clients), func(c ring.Client) bool { return !isApplication(c) })
+}
+
+// presentApplications leaves out the clients from before the ring asked for logins, which cannot connect in that way any more.
+func (d *draft) presentApplications() []ring.Client {
+	if slices.ContainsFunc(d.members, func(m *member) bool { return !m.Origin.HasLogins() }) {
+		return d.applications()
+	}
+	return slices.DeleteFunc(d.applications(), func(c ring.Client) bool { return !canary.IsLoggedIn(c) })
 }
 
 // addsNothingTo reports whether a run without passes would leave roles and required protections as an earlier run did.

@@ -12,6 +12,8 @@ const (
 	// maxListingGap is the longest gap in the agents' client lists that does not restart the quiet period. It is long enough for
 	// a node's restart or a change of leader.
 	maxListingGap = 10 * time.Minute
+	// maxLoginDelay is how long the agents may take to use a new login before the run asks for a person.
+	maxLoginDelay = 3 * time.Minute
 	// maxConnections is the most CQL connections that an agent reads (see agent/survey).
 	maxConnections = 10_000
 )
@@ -119,7 +121,26 @@ func (s step) neededBlindNodes() []Reason {
 	if len(blind) > 0 && s.awaitsFirstAnswers() && !slices.ContainsFunc(blind, isOther) {
 		return []Reason{checkingReason}
 	}
+	if len(blind) > 0 && s.awaitsAgentLogins(blind) {
+		return []Reason{checkingReason}
+	}
 	return blind
+}
+
+// awaitsAgentLogins reports whether the blind nodes lack only the login that the run has just created for them.
+func (s step) awaitsAgentLogins(blind []Reason) bool {
+	if !s.asksRing || s.Secure == nil {
+		return false
+	}
+	if !s.Secure.RolesWritten || s.now.Sub(time.UnixMilli(s.Progress)) > maxLoginDelay {
+		return false
+	}
+
+	lacksLogin := map[string]bool{}
+	for _, l := range s.clients().Looks {
+		lacksLogin[l.Node] = l.Reason == "cql-no-login"
+	}
+	return !slices.ContainsFunc(blind, func(x Reason) bool { return !lacksLogin[x.Node] })
 }
 
 // blindNodes returns a reason for each node that cannot list all the clients that a step may cut off.

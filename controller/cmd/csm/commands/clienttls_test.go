@@ -43,3 +43,16 @@ func TestANewDatacenterRequiresNoMoreOfClientsThanItsCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestSkippingAStageThatTheClusterHasUndoesNothing(t *testing.T) {
+	t.Parallel()
+	u, agent := newStockNode(t, true)
+	const skip, warning = "cluster secure dev --dry-run --skip client-certificates", "keeps the stage client-certificates"
+	u.omits(skip, warning)
+
+	settings := &agentv1.TLSSettings{Internode: "all", InternodeClientAuth: "true", ClientEnabled: true, ClientAuth: "true",
+		Authorizer: "AllowAllAuthorizer"}
+	agent.Instance.Findings, agent.Instance.Migration = nil, &agentv1.MigrationFacts{File: settings, Running: settings}
+	agent.Report()
+	u.prints(0, skip, warning)
+}

@@ -173,6 +173,8 @@ func (x *securing) resumeOrStart() (err error) {
 	if err != nil {
 		return err
 	}
+
+	x.warnOfKeptStages(p.Secure.Stages)
 	if p.Secure.SecuredBy != "" && !x.DryRun {
 		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err == nil && len(x.newApps(append(p.Secure.Roles, x.m.Secure.Roles...))) > 0 {
 			return fault.New(fault.Refused, "nothing-to-do", "all stages are done, so --app adds no role").Do("see `csm db --help`")

@@ -118,14 +118,28 @@ func (x *securing) addPasses(out *lines, passes []api.PlannedPass) {
 	}
 }
 
+// warnOfKeptStages corrects the belief that --skip undoes a stage.
+func (x *securing) warnOfKeptStages(stages []api.SecureStage) {
+	for _, name := range x.body.Skip {
+		if stateOf(stages, name) == "done" {
+			x.Say("warning: the cluster keeps the stage %s: --skip undoes nothing, but `csm migration rollback` undoes a run of CSM", name)
+		}
+	}
+}
+
 // addStages leaves out those that are done. In a repair, some nodes lack them until its pass has ended.
 func addStages(out *lines, stages []api.SecureStage) {
 	var pending lines
 	var skipped []string
+	width := 0
+	for _, s := range stages {
+		width = max(width, len(s.Name))
+	}
+
 	for _, s := range stages {
 		switch s.State {
 		case "pending":
-			pending.add("  %-12s  %s", s.Name, s.Title)
+			pending.add("  %-*s  %s", width, s.Name, s.Title)
 		case "skipped":
 			skipped = append(skipped, s.Name)
 		}
