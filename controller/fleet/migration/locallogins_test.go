@@ -55,7 +55,9 @@ func (r *ring) reportsThatLoginsNeedBoth() bool {
 }
 
 func announcesLoginOutage(p migration.MigrationPlan, remedy string) bool {
-	return slices.ContainsFunc(p.Outages, func(text string) bool { return strings.HasPrefix(text, "outage: ") && strings.Contains(text, remedy) })
+	return slices.ContainsFunc(p.Outages, func(text string) bool {
+		return strings.Contains(text, "logins need both") && strings.Contains(text, remedy)
+	})
 }
 
 const one, quorum = authreads.OneReplica, authreads.Default

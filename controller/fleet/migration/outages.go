@@ -125,7 +125,7 @@ func (r *run) pairOutage(f facts, m *member, restarts bool) string {
 	if f.datacenterSizes[m.node] != 2 {
 		return ""
 	}
-	outage := "outage: " + f.datacenterName(m) + " has two nodes, and logins need both, so all queries there can fail "
+	outage := f.datacenterName(m) + " has two nodes, and logins need both, so all queries there can fail "
 
 	final := cmp.Or(r.settingsAt(m, r.Spec.lastPass()), fileSettings(n))
 	switch {
