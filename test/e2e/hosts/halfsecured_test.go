@@ -249,10 +249,14 @@ func (s halfSecured) follow(wait api.Reason) {
 	case "client-avoids-canary":
 		s.readPasswords()
 		s.deploy()
+	case "client-unproved": // a data centre of one node has no canary
+		s.readPasswords()
+		s.deploy()
+		s.allow(wait)
 	case "plaintext-client", "tls-client":
 		s.moveToTLS(wait)
 	default:
-		s.t.Fatalf("got the wait %s, want only those that the plan names", wait.Code)
+		s.t.Fatalf("got the wait %s, want only those that the application can end", wait.Code)
 	}
 }
 
@@ -268,8 +272,12 @@ func (s halfSecured) moveToTLS(wait api.Reason) {
 	}
 	s.useOnly("root")
 	if wait.Code == "tls-client" {
-		s.run("migration resume --reason moved --yes --allow-client " + wait.Except)
+		s.allow(wait)
 	}
+}
+
+func (s halfSecured) allow(wait api.Reason) {
+	s.run("migration resume --reason moved --yes --allow-client " + wait.Except)
 }
 
 func (s halfSecured) checkSecured() error {
