@@ -28,14 +28,14 @@ var crcSeed = crc32.ChecksumIEEE([]byte{0xFA, 0x2D, 0x55, 0xCA})
 
 func checksum(b []byte) uint32 { return crc32.Update(crcSeed, crc32.IEEETable, b) }
 
-// initiateFrame is the first message of an internode connection that comes from own.
-func initiateFrame(own netip.AddrPort) []byte {
-	addr := own.Addr().Unmap().AsSlice()
+// initiateFrame is the first message of an internode connection that comes from sender.
+func initiateFrame(sender netip.AddrPort) []byte {
+	addr := sender.Addr().Unmap().AsSlice()
 	b := binary.BigEndian.AppendUint32(nil, magic)
 	b = binary.BigEndian.AppendUint32(b, flags)
 	b = append(b, byte(len(addr)+2))
 	b = append(b, addr...)
-	b = binary.BigEndian.AppendUint16(b, own.Port())
+	b = binary.BigEndian.AppendUint16(b, sender.Port())
 	return binary.BigEndian.AppendUint32(b, checksum(b))
 }
 
@@ -56,12 +56,14 @@ func Greet(c net.Conn) error {
 	return err
 }
 
+// initiate names the dialled node itself as the sender. With internode_encryption: dc or rack, Cassandra asks its snitch about the
+// sender, and PropertyFileSnitch closes the connection of one that it does not know.
 func initiate(c net.Conn) (string, error) {
-	own, ok := c.LocalAddr().(*net.TCPAddr)
+	node, ok := c.RemoteAddr().(*net.TCPAddr)
 	if !ok {
-		return "", fmt.Errorf("no TCP address: %v", c.LocalAddr())
+		return "", fmt.Errorf("no TCP address: %v", c.RemoteAddr())
 	}
-	if _, err := c.Write(initiateFrame(own.AddrPort())); err != nil {
+	if _, err := c.Write(initiateFrame(node.AddrPort())); err != nil {
 		return "", readAlert(c, err)
 	}
 	b := make([]byte, acceptSize)

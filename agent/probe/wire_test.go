@@ -1,7 +1,10 @@
 package probe
 
 import (
+	"bytes"
 	"encoding/hex"
+	"io"
+	"net"
 	"net/netip"
 	"testing"
 )
@@ -17,6 +20,33 @@ func TestTheInitiateFrameHasCassandrasBytes(t *testing.T) {
 	}
 	if a, b := initiateFrame(netip.MustParseAddrPort("[::ffff:127.0.0.9]:7000")), initiateFrame(netip.MustParseAddrPort("127.0.0.9:7000")); string(a) != string(b) {
 		t.Error("an IPv4 address in IPv6 clothes must be sent as IPv4")
+	}
+}
+
+func TestTheGreetingComesFromAnAddressThatEverySnitchKnows(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+
+	own, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer own.Close()
+	go func() { _ = Greet(own) }() // it gets no answer
+
+	node, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Close()
+
+	want := initiateFrame(netip.MustParseAddrPort(l.Addr().String()))
+	got := make([]byte, len(want))
+	if _, err := io.ReadFull(node, got); !bytes.Equal(got, want) {
+		t.Errorf("got %x and %v, want %x", got, err, want)
 	}
 }
 
