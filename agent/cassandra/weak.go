@@ -44,12 +44,13 @@ func (r *reader) weak(top *snakeyaml.Mapping) {
 		}
 		if s.ClientAuth != "true" {
 			severity, message := Warning, name+" lets anyone connect without a certificate"
+			remedy := "once all who connect have a certificate with clientAuth, and the file that truststore names holds their CA, " +
+				"set require_client_auth: true and restart node by node"
 			if s == client && i.Authenticator == tlschange.Passwords { // a goal that operators choose
 				severity, message = Info, name+" requires no certificate, so a password is enough to log in"
+				remedy = "run `csm cluster secure --add client-certificates`; or, " + remedy
 			}
-			say(severity, "no-client-auth", s.Line, message,
-				"once all who connect have a certificate with clientAuth, and the file that truststore names holds their CA, "+
-					"set require_client_auth: true and restart node by node")
+			say(severity, "no-client-auth", s.Line, message, remedy)
 		}
 		for _, p := range s.Protocols {
 			if p == "TLSv1" || p == "TLSv1.1" || strings.HasPrefix(p, "SSL") {

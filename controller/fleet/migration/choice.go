@@ -6,11 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -181,11 +180,8 @@ func (d *draft) obstacleOf(x *stage) string {
 func usesPeerCA(m *member) bool { return m.Origin.Internode.Peers != tlschange.NoPeerCA }
 
 func (d *draft) whyNoPeerCA() string {
-	for _, n := range d.nodes {
-		if slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Theirs || s.Kept }) {
-			id := resource.Last(d.Spec.Cluster)
-			return "finish `csm cluster adopt " + id + "` first, and end its way back: `csm rotation retire -c " + id + " --dry-run`"
-		}
+	if slices.ContainsFunc(d.nodes, protection.IsAdopting) {
+		return protection.FinishAdoption(d.Spec.Cluster)
 	}
 	return d.cluster.Obstacle(tlschange.NodesOnly)
 }

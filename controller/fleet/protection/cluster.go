@@ -39,6 +39,8 @@ type Node struct {
 	Datacenter     string
 	DatacenterSize int
 
+	// isAdopting is true until the node has given up the certificates of another CA. Only ReadCluster sets it.
+	isAdopting bool
 	// judged has a finding for each of rules, once Prejudge was called.
 	judged []finding
 }
@@ -67,7 +69,7 @@ func ReadCluster(ctx context.Context, q state.Querier, name string, now time.Tim
 func nodesOf(standings []move.Standing) (nodes []*Node) {
 	for _, n := range standings {
 		nodes = append(nodes, &Node{Name: n.Node, Connected: n.Connected, Running: n.Running, Facts: n.Migration, Version: n.Version,
-			Datacenter: n.Datacenter})
+			Datacenter: n.Datacenter, isAdopting: IsAdopting(n)})
 	}
 	return nodes
 }

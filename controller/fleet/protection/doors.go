@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -69,6 +70,16 @@ func (c Cluster) Obstacle(name string) string {
 	return ""
 }
 
+// IsAdopting reports whether a node serves a certificate of another CA, or keeps one for the way back. It then cannot get the peer CA.
+func IsAdopting(n move.Standing) bool {
+	return slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Theirs || s.Kept })
+}
+
+// FinishAdoption is the remedy for a cluster with such a node.
+func FinishAdoption(cluster string) string {
+	return fmt.Sprintf("finish `csm cluster adopt %[1]s` first, and end its way back: `csm rotation retire -c %[1]s --dry-run`", resource.Last(cluster))
+}
+
 // JMXClients returns the addresses that use JMX from other hosts without a login.
 func (c Cluster) JMXClients() (all []string) {
 	for _, n := range c.Nodes {
@@ -92,6 +103,9 @@ func (c Cluster) OpenDoors() []OpenDoor {
 
 		d := OpenDoor{r.Name, open[0].id() + " " + r.Loss,
 			cmp.Or(c.Obstacle(r.Name), fmt.Sprintf("run `csm cluster secure %s --add %s`", resource.Last(c.Name), r.Name))}
+		if r.Name == tlschange.NodesOnly && slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.isAdopting }) {
+			d.Remedy = FinishAdoption(c.Name) + "; then " + d.Remedy
+		}
 		if open[0].door(r.Name) == nil {
 			d.Message = "CSM cannot tell whether " + d.Message
 		}

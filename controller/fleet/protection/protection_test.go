@@ -128,3 +128,16 @@ func TestAnAnswerAboutAShorterListIsIncomplete(t *testing.T) {
 		t.Errorf("got the pending nodes %v, want %v", got, want)
 	}
 }
+
+func TestTheRemedyForNodesOnlyBeginsWithTheEndOfAnAdoption(t *testing.T) {
+	c := sound()
+	c.Nodes[1].lose(tlschange.NodesOnly)
+
+	for _, want := range []bool{false, true} {
+		c.Nodes[2].isAdopting = want
+		remedy := c.OpenDoors()[0].Remedy
+		if got := strings.Contains(remedy, "rotation retire"); got != want {
+			t.Errorf("adopting %t: got the remedy %q, want a retire only in an adoption", want, remedy)
+		}
+	}
+}
