@@ -105,8 +105,7 @@ func (n Node) tryPort(ctx context.Context, p cassandra.Port, deep bool) (probe.R
 }
 
 func refusesGreeting(ctx context.Context, p cassandra.Port) bool {
-	// The greeting names its source, and Cassandra decides by that peer's rack. So it comes from the node's own address.
-	d := net.Dialer{Timeout: connectionTimeout, LocalAddr: &net.TCPAddr{IP: p.Address.AsSlice()}}
+	d := net.Dialer{Timeout: connectionTimeout}
 	c, err := d.DialContext(ctx, "tcp", addressOf(p))
 	if err != nil {
 		return false
