@@ -53,7 +53,9 @@ func (m Migrations) checkAdded(s Spec) error {
 	}
 
 	for i := range stages {
-		if x := &stages[i]; x.partOf != "" && s.names(x) && !m.Store.InForce(state.Release12) {
+		x := &stages[i]
+		choosesPart := x.partOf != "" && s.names(x)
+		if choosesPart && !m.Store.InForce(state.Release12) {
 			return state.NotUpgraded("the controllers cannot choose about %s yet", x.name)
 		}
 	}

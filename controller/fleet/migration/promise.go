@@ -82,7 +82,10 @@ func (s step) unnamedOutages() []Reason {
 
 // whyUnchecked says why the run cannot check the restart of a member as its plan has said, or returns "".
 func (r *run) whyUnchecked(f facts, m *member) string {
-	if r.Promise == nil || !r.Promise.NeedsKeyspaces || !r.judgesOutageOf(f, m) {
+	if r.Promise == nil || !r.Promise.NeedsKeyspaces {
+		return ""
+	}
+	if !r.judgesOutageOf(f, m) {
 		return ""
 	}
 	if unknown := f.picture.LostWithout(m.node).Unknown; len(unknown) > 0 {

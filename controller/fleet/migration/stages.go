@@ -218,7 +218,7 @@ func (r *run) withEncryption(s settings, level int) settings {
 }
 
 // after is Settings.After, unless the run leaves out client certificates. A port that still accepts plaintext then stops asking for
-// them: that has kept nobody out, and would keep a client without one from moving to TLS.
+// them: that has refused no client, and would keep a client without one from moving to TLS.
 func (r *run) after(s settings, level int) settings {
 	next := s.After(level, false)
 	if level == 0 || !r.Secure.skips(StageClientCertificates) {
