@@ -8,11 +8,13 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -218,12 +220,16 @@ func onReal(t *testing.T, which ring.Release) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		status, err := r.node.RunNodetool(ctx, "status", "-pp")
+		status, err := r.node.RunNodetool(ctx, "-pp", "status")
 		if err != nil {
 			t.Fatal(err)
 		}
 		if theirs, err := cassandra.ParseRing(status); err != nil || !proto.Equal(mine, theirs) {
 			t.Errorf("our own client lists %v, nodetool %v, %v", mine, theirs, err)
+		}
+		versions, err := r.node.RunNodetool(ctx, "-pp", "describecluster")
+		if want := fmt.Sprintf("%s:%d", r.node.Address, ring.StoragePort); !strings.Contains(versions, want) {
+			t.Errorf("schema versions: got %s and %v, want %s", versions, err, want)
 		}
 		streams, err := own.(reload.Streamer).Netstats(ctx)
 		if err != nil {

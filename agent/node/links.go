@@ -267,7 +267,7 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 	f := &agentv1.LinkFacts{Unseen: clip.Bytes(m.Unseen, 500), Old: uint32(len(m.Old)), Cycled: m.Done, Result: m.Result,
 		Detail: clip.Bytes(m.Detail, 500)}
 	if n.links.lacksPorts {
-		f.Unseen = "members of the ring share an address, and its listing has no ports; check that the agent can run `nodetool status -pp`"
+		f.Unseen = "members of the ring share an address, and its listing has no ports; check that the agent can run `nodetool -pp status`"
 	}
 	peers := links.Peers(m.Old)
 	f.FollowsOrders, f.PeerCount = true, uint32(len(peers))

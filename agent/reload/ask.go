@@ -40,11 +40,11 @@ type question struct {
 // questions lists the read-only commands of the helper. The keys are part of the protocol between agent and helper.
 var questions = map[string]question{
 	"ring":     {"status", func(c Command) []string { return c.Ring }, "ring", "no-ring-command", "ring-unknown"},
-	"ports":    {"status -pp", inPlaceOfStatus("status", "-pp"), "ring", "no-ring-command", "ring-unknown"},
+	"ports":    {"-pp status", inPlaceOfStatus("-pp", "status"), "ring", "no-ring-command", "ring-unknown"},
 	"netstats": {"netstats", func(c Command) []string { return c.Netstats }, "netstats", "no-netstats-command", "streams-unknown"},
 	"schema":   {"describecluster", inPlaceOfStatus("describecluster"), "ring", "no-ring-command", "ring-unknown"},
 
-	"schema-ports": {"describecluster -pp", inPlaceOfStatus("describecluster", "-pp"), "ring", "no-ring-command", "ring-unknown"},
+	"schema-ports": {"-pp describecluster", inPlaceOfStatus("-pp", "describecluster"), "ring", "no-ring-command", "ring-unknown"},
 }
 
 // inPlaceOfStatus derives another command of nodetool from the operator's own for `nodetool status`.

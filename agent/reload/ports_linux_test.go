@@ -11,7 +11,7 @@ import (
 )
 
 func TestNodetoolIsAskedForPortsIfMembersOnOneAddressDiffer(t *testing.T) {
-	const nodetool = `[ "$2" = -pp ] && a=:7000 b=:7001
+	const nodetool = `[ "$1" = -pp ] && a=:7000 b=:7001
 		echo "d03783d7-b468-3c1a-82f1-8e30b2edde8b: [10.0.0.1$a]"; echo "UNREACHABLE: [10.0.0.1$b]"`
 	commands := map[string]reload.Command{
 		"/c.yaml": {Path: "/bin/sh", Args: []string{"-c", nodetool, "nodetool", "reloadssl"}, Timeout: time.Minute},

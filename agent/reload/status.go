@@ -22,7 +22,7 @@ type listing struct {
 	hostIDs, owners map[string]string
 }
 
-// status prints what the agent reads of `nodetool status -pp`: each member that has a token, under its data centre.
+// status prints what the agent reads of `nodetool -pp status`: each member that has a token, under its data centre.
 func (t target) status(ctx context.Context, c *jmx.Conn) (string, error) {
 	l, err := readListing(ctx, c, "WithPort")
 	if fault.HasReason(err, "jmx-refused") { // before Cassandra 4.0, and so in DataStax Enterprise

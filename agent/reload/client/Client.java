@@ -144,7 +144,7 @@ public final class Client {
         }
     }
 
-    /** Each member that has a token, under its data centre, as `nodetool status -pp` has it: state, address, host id, rack. */
+    /** Each member that has a token, under its data centre, as `nodetool -pp status` has it: state, address, host id, rack. */
     private static void status(MBeanServerConnection cassandra, PrintStream out) throws Exception {
         ObjectName service = new ObjectName("org.apache.cassandra.db:type=StorageService");
         String port = "WithPort";
