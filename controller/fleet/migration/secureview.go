@@ -86,6 +86,10 @@ func (r *run) describeStages() (out []SecureStage) {
 	for i := range stages {
 		x := &stages[i]
 		v := SecureStage{x.name, x.title, "pending", x.wayBack(), x.canBeAdded()}
+		if x.name == StageEncryption && s.skips(StageClientCertificates) {
+			v.Title = "require mutual TLS between nodes, and TLS from clients"
+		}
+
 		areRolesDone := x.set == nil && s.RolesWritten && (x.name != StageRetire || s.RolesFinished)
 
 		switch {

@@ -82,7 +82,7 @@ func init() {
 		writesRoles: true,
 	}, {
 		name:        StageEncryption,
-		title:       "require mutual TLS between nodes, and TLS from clients",
+		title:       "require mutual TLS from nodes and clients",
 		needs:       []string{StageCertificates},
 		set:         (*run).withEncryption,
 		shownBy:     isEncrypted,

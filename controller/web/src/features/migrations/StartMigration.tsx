@@ -154,7 +154,13 @@ export function Secure({ cluster, primary }: { cluster: string; primary?: boolea
         paceField,
         windowsField,
         { key: 'skip', label: 'Leave out these stages', type: 'list', pick: useSkippable, placeholder: 'None' },
-        { key: 'add', label: 'Add these, even if they cost restarts', type: 'list', pick: useAddable, placeholder: 'None' },
+        {
+          key: 'add',
+          label: 'Add these, even if they cost restarts',
+          type: 'list',
+          pick: useAddable,
+          placeholder: 'None',
+        },
         reasonField,
       ]}
       plan={(values) => call(api.planSecureMigration, cluster, { body: request(values) })}
