@@ -115,7 +115,7 @@ func (h *History) Clients(ctx context.Context, r Reader, fresh func(netip.AddrPo
 
 	open, ended := make(map[netip.AddrPort]bool, len(rows)), now()
 	for _, row := range rows {
-		connection := netip.AddrPortFrom(row.Address("address").Unmap(), uint16(row.Int("port")))
+		connection := connectionOf(row)
 		if open[connection] = true; !h.open[connection] {
 			h.appeared[connection.Addr()] = ended
 		}

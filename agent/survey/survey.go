@@ -1,8 +1,8 @@
 // Package survey reads one Cassandra's clients and ring health over CQL. It queries system_views.clients, and reads one
 // token of other members' ranges at each quorum level. Package cql is the transport.
 //
-// It sends only SELECTs, each with a limit and at most once per survey. It reports the answers without rating them.
-// README.md explains why a probe reads one token.
+// It sends only SELECTs, each with a limit, and repeats only the list of clients, while one logs in.
+// It reports the answers without rating them. README.md explains why a probe reads one token.
 package survey
 
 import (
@@ -31,7 +31,7 @@ const (
 	maxConnections = 10000
 )
 
-const clientsQuery = `SELECT address, port, username, driver_name, driver_version, protocol_version, ssl_enabled, ssl_protocol FROM system_views.clients`
+const clientsQuery = `SELECT address, port, username, driver_name, driver_version, protocol_version, ssl_enabled, ssl_protocol, connection_stage FROM system_views.clients`
 
 // Clients lists the connected clients, without the agent's own connections. An error has the reason cql-not-granted or
 // cql-failed.
@@ -48,6 +48,8 @@ func readClients(ctx context.Context, r Reader, fresh func(netip.AddrPort) bool)
 	if err != nil {
 		return nil, nil, unread(err, "system_views.clients")
 	}
+
+	rows = awaitLogins(ctx, r, rows)
 	f := clientFacts(rows, fresh)
 	f.Truncated = f.Truncated || more
 	return f, rows, nil
