@@ -48,16 +48,36 @@ func readHealth(s *cli.Session, name string, ask bool) (v api.RingHealth, raw js
 			return v, nil, err
 		}
 	}
-	for end := time.Now().Add(askFor); ; {
-		if v, raw, err = cli.Get(s, op.CheckClusterHealth(name)); err != nil || asked.Look == 0 ||
-			allAnswered(v, asked.Look) || time.Now().After(end) {
+	return awaitAnswers(s, name, asked.Look, askFor)
+}
+
+// RefreshClients lets the agents list their clients before a plan is read, even for --dry-run: their last list can be an hour
+// old. A caller who may not ask gets a plan from that list.
+func RefreshClients(s *cli.Session, cluster string) {
+	ctx, cancel := s.Global.Context(s.Cmd.Context())
+	defer cancel()
+	asked, _, err := cli.Do(ctx, s, op.AskClusterHealth(cluster))
+	if err != nil {
+		return
+	}
+
+	_, _, _ = awaitAnswers(s, cluster, asked.Look, refreshFor) // the plan names each agent that is missing
+}
+
+func awaitAnswers(s *cli.Session, cluster string, look int, limit time.Duration) (api.RingHealth, json.RawMessage, error) {
+	for end := time.Now().Add(limit); ; {
+		v, raw, err := cli.Get(s, op.CheckClusterHealth(cluster))
+		if err != nil || allAnswered(v, look) {
 			return v, raw, err
 		}
-		if cli.Pause(s.Cmd.Context(), time.Second) != nil {
+		if time.Now().After(end) || cli.Pause(s.Cmd.Context(), 500*time.Millisecond) != nil {
 			return v, raw, nil
 		}
 	}
 }
+
+// refreshFor is enough for a healthy ring.
+const refreshFor = 15 * time.Second
 
 // askFor is how long answers are waited for: a look takes a minute at most where members have just died.
 const askFor = 75 * time.Second

@@ -196,6 +196,10 @@ func (x *securing) resumeOrStart() (err error) {
 	if err == nil && x.m.EndTime.IsZero() {
 		return x.resume()
 	}
+
+	if x.Plan == "" { // otherwise the dry run has asked
+		fleetcli.RefreshClients(x.Session, x.cluster)
+	}
 	p, raw, err := x.planAfterAdoption()
 	if err == nil {
 		err = cmp.Or(x.planNames(&p), x.out.writePasses(x.Session, p))

@@ -9,6 +9,7 @@ import { lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
 import type { Field, Values } from '@/ui/Fields'
 import { MigrationPlan } from './MigrationPlan'
+import { refreshClients } from './refreshClients'
 
 const watching = {
   label: 'Watch the clients for',
@@ -163,7 +164,10 @@ export function Secure({ cluster, primary }: { cluster: string; primary?: boolea
         },
         reasonField,
       ]}
-      plan={(values) => call(api.planSecureMigration, cluster, { body: request(values) })}
+      plan={async (values) => {
+        await refreshClients(cluster)
+        return call(api.planSecureMigration, cluster, { body: request(values) })
+      }}
       body={(values, { planHash }) => ({ ...request(values), planHash, reason: values.reason ?? '' })}
       command={(values) => [
         'cluster',
