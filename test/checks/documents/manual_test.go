@@ -19,7 +19,6 @@ const (
 
 var (
 	generatedTable = regexp.MustCompile(`(?s)<!-- \w+\.yaml: written by.*?<!-- end of`)
-	word           = regexp.MustCompile(`\S*[\pL\pN]\S*`)
 	codeBlock      = regexp.MustCompile("(?ms)^ *```.*?^ *```")
 	headingLine    = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	notInAnchor    = regexp.MustCompile(`[^\w -]`)
@@ -67,7 +66,7 @@ func leadsSomewhere(address string) bool {
 func TestTheManualStaysShort(t *testing.T) {
 	guides, words := 0, 0
 	for name, text := range writtenPages(t) {
-		words += len(word.FindAllString(text, -1))
+		words += len(strings.Fields(text)) // as wc -w counts
 		if path.Dir(name) == "guides" {
 			guides++
 		}
@@ -77,7 +76,7 @@ func TestTheManualStaysShort(t *testing.T) {
 		t.Errorf("got %d guides, want at most %d: merge two", guides, maxGuides)
 	}
 	if words > maxWords {
-		t.Errorf("got %d words, want at most %d: move details to a package's README", words, maxWords)
+		t.Errorf("got %d words, want at most %d: leave out what an operator does not need", words, maxWords)
 	}
 }
 
@@ -98,7 +97,7 @@ func TestEachLinkOfTheManualLeadsSomewhere(t *testing.T) {
 				address = name + link[1]
 			}
 			if !leadsSomewhere(address) {
-				t.Errorf("docs/%s links to %s, which does not exist; see the moved pages in docs/README.md", name, link[1])
+				t.Errorf("docs/%s links to %s, which does not exist; see docs/moved.go", name, link[1])
 			}
 		}
 	}
@@ -114,13 +113,16 @@ func TestAddressesThatReleasesPrintLeadSomewhere(t *testing.T) {
 		page, anchor, _ := strings.Cut(address, "#")
 		name := "guides/" + page + ".md"
 		if !leadsSomewhere(name+"#"+anchor) && moved[name] == "" {
-			t.Errorf("guides/%s is gone: keep it, or add it to the moved pages in docs/README.md", address)
+			t.Errorf("guides/%s is gone: keep it, or add it to docs/moved.go", address)
 		}
 	}
 
-	for former := range moved {
+	for former, present := range moved {
+		if !leadsSomewhere(present) {
+			t.Errorf("docs/moved.go leads from %s to %s, which does not exist", former, present)
+		}
 		if leadsSomewhere(former) {
-			t.Errorf("docs/%s exists, but the index lists it as moved", former)
+			t.Errorf("docs/%s exists, but docs/moved.go lists it", former)
 		}
 	}
 }
