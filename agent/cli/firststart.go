@@ -2,13 +2,16 @@ package cli
 
 import (
 	"context"
+	"os"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/internal/paths"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -30,11 +33,27 @@ func sayNextCommand(g *cli.Global, h *setup.Host) {
 		return
 	}
 
-	verb := "adopt"
-	if len(h.Cassandra.Stores) == 0 {
-		verb = "secure"
+	cluster := resource.Short(resource.Parent(h.Identity.Node))
+	switch {
+	case len(h.Cassandra.Stores) > 0 && !allowsChanges(h.Instance()):
+		g.Say("next, where you run csm: csm cluster adopt %s", cluster)
+	case h.Config.Mode == "manage":
+		g.Say("next, where you run csm: csm cluster secure %s", cluster)
+	default:
+		g.Say("next, here, to let CSM change this node: %s\nthen, where you run csm: csm cluster secure %s", allowCommand(h), cluster)
 	}
-	g.Say("next, where you run csm: csm cluster %s %s", verb, resource.Short(resource.Parent(h.Identity.Node)))
+}
+
+// allowCommand returns the command that gives an agent all that `csm cluster secure` needs.
+func allowCommand(h *setup.Host) string {
+	words := []string{os.Args[0], "join", "--start", "--mode", "manage", "--allow", setup.AllowEdit + "," + setup.AllowRestart}
+	if h.Supervisor() != nil {
+		words[len(words)-1] = setup.AllowEdit
+	}
+	if h.Path() != config.DefaultPath {
+		words = append(words, "--config", h.Path())
+	}
+	return shell.Join(words...)
 }
 
 // awaitPrepared waits until a stopped node of a secured cluster has its settings and stores, and says what to do next.

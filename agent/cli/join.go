@@ -125,7 +125,7 @@ func setUp(cmd *cobra.Command, r setup.Request, start, dryRun bool) error {
 	}
 	undecided := h.IsUndecided()
 	if !dryRun {
-		if err := offerChanges(cmd.Context(), g, h); err != nil {
+		if err := offerChanges(cmd.Context(), g, h, r); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"io"
+	"os"
 	"strings"
 	"time"
 
@@ -16,11 +18,24 @@ import (
 // answerWithin keeps a script that runs on a terminal from waiting forever.
 const answerWithin = 2 * time.Minute
 
-// offerChanges asks once whether the agent may edit and restart a Cassandra that has no TLS.
-func offerChanges(ctx context.Context, g *cli.Global, h *setup.Host) error {
-	if len(h.Cassandra.Stores) > 0 || h.Config.Mode != "manage" || !h.IsUndecided() || !cli.Terminal(g.In) || !cli.Terminal(g.Err) {
+// pasteWithin is how long the rest of a paste may take to arrive.
+const pasteWithin = 100 * time.Millisecond
+
+// offerChanges asks once whether the agent may edit and restart a Cassandra that is likely to be secured.
+func offerChanges(ctx context.Context, g *cli.Global, h *setup.Host, r setup.Request) error {
+	if h.Config.Mode != "manage" || !h.IsUndecided() {
 		return nil
 	}
+	// A node with TLS is often only adopted. But one command for all hosts comes from the setup, which ends in `cluster secure`.
+	if len(h.Cassandra.Stores) > 0 && !isForAllHosts(r) {
+		return nil
+	}
+	keyboard := openKeyboard(g)
+	if keyboard == nil {
+		return nil
+	}
+	defer keyboard.Close()
+
 	what, offer := []string{setup.AllowEdit}, "edit the security options of cassandra.yaml"
 	if hook, err := h.ProposeHook(); err == nil {
 		what, offer = append(what, setup.AllowRestart), offer+",\nand restart Cassandra "+hook.Does
@@ -32,7 +47,7 @@ func offerChanges(ctx context.Context, g *cli.Global, h *setup.Host) error {
 		"Once the cluster is secured, it can also put those options back if the file loses them.\nAllow that on this host? [y/N] ", offer)
 	answers := make(chan string, 1)
 	go func() {
-		line, _ := bufio.NewReader(g.In).ReadString('\n')
+		line, _ := bufio.NewReader(keyboard).ReadString('\n')
 		answers <- strings.ToLower(strings.TrimSpace(line))
 	}()
 	select {
@@ -47,6 +62,29 @@ func offerChanges(ctx context.Context, g *cli.Global, h *setup.Host) error {
 		}
 		return h.Allow(what)
 	}
+}
+
+func isForAllHosts(r setup.Request) bool { return r.Token != "" && r.Node == "" }
+
+// openKeyboard returns what a person types, or nil if none is there. Standard input may carry the token.
+func openKeyboard(g *cli.Global) io.ReadCloser {
+	if !cli.Terminal(g.Err) {
+		return nil
+	}
+	if cli.Terminal(g.In) {
+		return io.NopCloser(g.In)
+	}
+	tty, err := os.Open("/dev/tty")
+	if err != nil {
+		return nil
+	}
+
+	// An empty line that was pasted after the token is no answer.
+	if tty.SetReadDeadline(time.Now().Add(pasteWithin)) == nil {
+		_, _ = io.Copy(io.Discard, tty) // it ends at the deadline
+		_ = tty.SetReadDeadline(time.Time{})
+	}
+	return tty
 }
 
 // prepareChanges creates the store folder of a Cassandra without TLS, and says who edits and restarts it.

@@ -2,121 +2,14 @@ package main
 
 import (
 	"context"
-	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/server"
-	"github.com/cassandra-security-manager/csm/controller/server/datadir"
-	"github.com/cassandra-security-manager/csm/controller/server/hostsetup"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/controller/server/setup"
 	"github.com/cassandra-security-manager/csm/shared/cli"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-func initCommand() *cobra.Command {
-	var opt setup.InitOptions
-	var choices hostsetup.Choices
-	var start bool
-	c := &cobra.Command{
-		Use: "init", Short: "Create a new system with this controller as its first member", Args: cobra.NoArgs,
-		Long: "init creates the system CA, the data key, a recovery share and the first administrator. Unless --root is none, it also creates a root CA and an issuing CA\n" +
-			"for this region. It refuses a folder that already holds a controller.\n" +
-			"As root with the package, --start enables the service. Unless the output is JSON or YAML, it then gives csm a context\n" +
-			"and prints the command that joins two more controllers. You can repeat it.",
-		Example: "  csm-controller init --start --region eu-west --admin alice\n" +
-			"  csm-controller init --admin alice --admin-out alice.pem --recovery-out recovery.key",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, service, err := prepareHost(cmd, choices, nil)
-			if err != nil {
-				return err
-			}
-			if start && service != nil {
-				return initService(cmd, service, cfg, opt)
-			}
-			if start && setup.Installed(cfg) {
-				return serve(cmd, cfg)
-			}
-			g := cli.Of(cmd)
-			log, err := quiet(cfg.Log).Logger(g.Err)
-			if err != nil {
-				return err
-			}
-			if !cmd.Flags().Changed("timeout") {
-				g.Timeout += cfg.DiskStallLimit
-			}
-			ctx, cancel := g.Context(cmd.Context())
-			defer cancel()
-			if start {
-				if err := refuseSecondSystem(cfg, opt); err != nil {
-					return err
-				}
-			}
-			res, err := setup.Init(ctx, cfg, opt, log)
-			if err != nil {
-				return err
-			}
-			if !start && !g.Machine() {
-				g.Say("next: %s, then csm context set … --server https://%s", startCommand(cmd), res.APIAddress)
-			}
-			if err := g.Print(cli.View{Object: res, Pairs: initPairs(res)}); err != nil || !start {
-				return err
-			}
-			return serve(cmd, cfg)
-		},
-	}
-	f := c.Flags()
-	choices.AddFlags(f)
-	f.StringVar(&opt.Admin, "admin", "admin", "name of the first administrator")
-	f.StringVar(&opt.AdminOut, "admin-out", "admin.pem", "file for the administrator's key and certificate")
-	f.StringVar(&opt.RecoveryOut, "recovery-out", "csm-recovery.key", "file for the recovery share")
-	f.StringVar(&opt.Root, "root", "lab",
-		"lab: a root, and an issuer for this region; subordinate: a request for an issuer under\n"+
-			"your own CA; offline: no CA yet, issuers are signed elsewhere (csm ca csr, csm ca install); none: no CA yet")
-	f.StringVar(&opt.KeyProtection, "key-protection", "",
-		"where the keys of the system CA and of the first CA are made and kept: hsm or vault (default: encrypted in the state)")
-	f.StringVar(&opt.Signatures, "signatures", "",
-		"signatures of the root of --root lab: hybrid or classical (default: as for csm ca create)")
-	f.StringVar(&opt.PKIURL, "pki-url", "",
-		"URL of revocation lists and CA certificates in certificates of the first issuer (default pki_url)")
-	f.StringVar(&opt.CSROut, "csr-out", "csm-issuer.csr", "file for the CSR of --root subordinate")
-	f.BoolVar(&start, "start", false, "run the controller afterwards; if data_dir holds one already, only run it")
-	return c
-}
-
-func initPairs(res setup.InitResult) cli.Pairs {
-	var p cli.Pairs
-	p.Add("system", "%s", res.SystemID)
-	p.Add("pin of the system CA", "%s", res.Pin)
-	p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
-	p.Add("administrator", "%s, key and certificate in %s; csm renews it while you use it", res.Admin, res.AdminFile)
-	p.Add("recovery share", "%s: carry it away from this machine now", res.Recovery)
-	if res.KeyProtection != "" {
-		p.Add("keys of the CAs", "in %s; no backup of CSM holds them, so back them up there", res.KeyProtection)
-	}
-	if res.Request != "" {
-		p.Add("request", "%s: have it signed as a CA, then csm ca install root --chain FILE", res.Request)
-	}
-	if res.Root != "" {
-		p.Add("root", "%s", res.Root)
-		p.Add("issuer", "%s", res.Issuer)
-	}
-	return p
-}
-
-// refuseSecondSystem stops a container that has lost its data volume from starting over with new CAs.
-func refuseSecondSystem(cfg settings.Config, opt setup.InitOptions) error {
-	if err := datadir.Dir(cfg.DataDir).UndoInit(); err != nil {
-		return err
-	}
-	if _, err := os.Stat(opt.AdminOut); err != nil {
-		return nil
-	}
-	return fault.New(fault.Conflict, "data-missing", "%s holds no controller, but %s is left from an earlier init", cfg.DataDir, opt.AdminOut).
-		Do("mount the controller's volume there, or restore a backup; for a new system, remove %s and %s", opt.AdminOut, opt.RecoveryOut)
-}
 
 // quiet raises the default log level to error, for short-lived commands.
 func quiet(l cli.Log) cli.Log {

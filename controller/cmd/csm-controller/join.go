@@ -68,6 +68,10 @@ func (r *joinRequest) run(cmd *cobra.Command) error {
 		return err
 	}
 
+	if isAttended(g) && !setup.Installed(cfg) {
+		g.Say("An administrator must confirm the key below. Paste it where init waits, or run the command with it.")
+	}
+
 	var res joinResult
 	switch {
 	case r.start && setup.Installed(cfg):
@@ -91,16 +95,25 @@ func (r *joinRequest) run(cmd *cobra.Command) error {
 		return err
 	}
 
+	if r.start && isAttended(g) {
+		g.Say("next: if init waits on the first controller, it says what follows")
+	}
 	switch {
 	case r.start && service != nil:
 		return service.Start(cmd.Context(), g)
 	case r.start:
+		if r.choices.Region != "" { // as in the command that init prints
+			hostsetup.MakeBackupFolder(g, options(cmd).Path, cfg)
+		}
 		return serve(cmd, cfg)
 	case !g.Machine():
 		g.Say("next: %s", startCommand(cmd))
 	}
 	return nil
 }
+
+// isAttended reports whether a person reads along.
+func isAttended(g *cli.Global) bool { return cli.Terminal(g.Err) && !g.Machine() }
 
 func (r *joinRequest) readToken(stdin io.Reader) (_ string, err error) {
 	var text []byte

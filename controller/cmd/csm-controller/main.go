@@ -25,7 +25,7 @@ func root() *cobra.Command {
 		"csm-controller holds the certificate authorities and the state of the fleet, together with the other controllers:\n"+
 			"they form one Raft quorum, and every one of them serves every request.",
 		"  csm-controller dev                                        # try CSM on this machine\n"+
-			"  csm-controller init --start --region eu-west              # the first controller of a new system\n"+
+			"  csm-controller init --cluster prod-eu                     # the first controller of a new system\n"+
 			"  csm-controller join --token-file token --pin sha256:…     # every further one\n"+
 			"  csm-controller run                                        # serve until stopped")
 	r.PersistentFlags().String("config", defaultConfig, "configuration file")

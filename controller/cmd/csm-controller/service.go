@@ -2,15 +2,10 @@ package main
 
 import (
 	"encoding/hex"
-	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/api"
-	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
-	client "github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/hostsetup"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
@@ -18,15 +13,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
 	"github.com/cassandra-security-manager/csm/internal/systemd"
 	"github.com/cassandra-security-manager/csm/shared/cli"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-// usualControllers is the size of the system that init invites controllers to.
-const usualControllers = 3
 
 // prepareHost writes and loads controller.yaml. The service is nil unless the caller can start the package's unit.
 func prepareHost(cmd *cobra.Command, choices hostsetup.Choices, peers []string) (settings.Config, *hostsetup.Service, error) {
 	path := options(cmd).Path
+	if choices.FillsAll {
+		_, err := load(cmd)
+		choices.FillsAll = err != nil // the file and the environment may say it all
+	}
 	if err := choices.Write(path, peers); err != nil {
 		return settings.Config{}, nil, err
 	}
@@ -73,7 +68,7 @@ func describeInstalled(cfg settings.Config) (res setup.InitResult, err error) {
 		APIAddress: cfg.APIAddress(), Fingerprint: hex.EncodeToString(key[:])}, err
 }
 
-// initService is `init --start` for the package. After a failure, the same command does what is left.
+// initService creates the system as the package's user, and starts its service. After a failure, the same command does what is left.
 func initService(cmd *cobra.Command, s *hostsetup.Service, cfg settings.Config, opt setup.InitOptions) (err error) {
 	g, isNew := cli.Of(cmd), !setup.Installed(cfg)
 	outputs := [][2]string{{"admin-out", opt.AdminOut}, {"recovery-out", opt.RecoveryOut}}
@@ -115,53 +110,5 @@ func initService(cmd *cobra.Command, s *hostsetup.Service, cfg settings.Config, 
 	if err := g.Print(cli.View{Object: res, Pairs: pairs}); err != nil {
 		return err
 	}
-	if err := s.Start(cmd.Context(), g); err != nil {
-		return err
-	}
-
-	if _, err := os.Stat(opt.AdminOut); err == nil && !g.Machine() {
-		return inviteControllers(cmd, cfg, res.Pin, opt.AdminOut)
-	}
-	return nil
-}
-
-// inviteControllers logs csm in, and prints the command for the other controllers. Each of them still needs an approval.
-func inviteControllers(cmd *cobra.Command, cfg settings.Config, pin, adminFile string) error {
-	adminFile, err := filepath.Abs(adminFile)
-	if err != nil {
-		return err
-	}
-	s, err := client.Connect(cmd, client.Context{Name: cfg.Name, Servers: []string{"https://" + cfg.APIAddress()}, CAPin: pin,
-		Auth: client.Auth{Cert: adminFile, Key: adminFile}})
-	if err != nil {
-		return err
-	}
-	name, _, err := client.SaveContext(s.Env, s.Target)
-	if err != nil {
-		return err
-	}
-	s.Say("you are logged in on this host, with the context %s", name)
-
-	ctx, cancel := s.Global.Context(cmd.Context())
-	defer cancel()
-	members, _, err := client.Do(ctx, s, op.ListControllers().With(op.Linearizable()))
-	for fault.Is(err, fault.Unavailable) && client.Pause(ctx, 200*time.Millisecond) == nil {
-		members, _, err = client.Do(ctx, s, op.ListControllers().With(op.Linearizable()))
-	}
-	missing := usualControllers - len(members.Items)
-	if err != nil || missing <= 0 {
-		return err
-	}
-
-	t, _, err := client.Send(s, op.CreateControllerJoinToken(api.CreateControllerJoinTokenRequest{Uses: missing}))
-	if err != nil {
-		return err
-	}
-	flags := []string{"--region", cfg.Region}
-	if cfg.Seal.Type == "systemd-credential" {
-		flags = append(flags, "--seal", cfg.Seal.Type)
-	}
-	s.Say("next, within an hour, as root on each other controller, with its own region:\n%s",
-		client.ControllerJoin([]string{cfg.ClusterAddress()}, pin, t.Token, flags...))
-	return nil
+	return s.Start(cmd.Context(), g)
 }

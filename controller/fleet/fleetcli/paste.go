@@ -118,11 +118,8 @@ func (p paste) lines(s *cli.Session, node, token string, again bool) (string, er
 }
 
 func shellCommand(j cli.AgentJoin, token string) string {
-	if token == "" {
-		return j.String() + "\n"
-	}
-	j.Token = "-" // arguments are visible to other users, and sudo logs them
-	return j.String() + " <<'EOF'\n" + token + "\nEOF\n"
+	j.Token = token
+	return j.Script()
 }
 
 // withFallback is for programs, which may run it with an agent of any release, and before Cassandra is installed.

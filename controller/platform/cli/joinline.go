@@ -46,10 +46,24 @@ func (j AgentJoin) String() string {
 	return shell.Join(append(words, "--token", j.Token)...)
 }
 
+// Script returns the command with its token on standard input: arguments are visible to other users, and sudo logs them.
+func (j AgentJoin) Script() string {
+	token := j.Token
+	if token == "" {
+		return j.String() + "\n"
+	}
+
+	j.Token = "-"
+	return j.String() + " <<'EOF'\n" + token + "\nEOF\n"
+}
+
+// DefaultRegion is the region of a system in one data centre.
+const DefaultRegion = "default"
+
 // ControllerJoin returns the command that sets up and starts a further controller. flags are more of its words.
 // Without peers, it uses join_peers of controller.yaml.
-func ControllerJoin(peers []string, pin, token string, flags ...string) string {
-	words := append([]string{"csm-controller", "join", "--start"}, flags...)
+func ControllerJoin(program string, peers []string, pin, token string, flags ...string) string {
+	words := append([]string{program, "join", "--start"}, flags...)
 	if len(peers) > 0 {
 		words = append(words, "--join-peers", strings.Join(peers, ","))
 	}

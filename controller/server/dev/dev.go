@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/firstrun"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/internal/shell"
@@ -170,7 +171,8 @@ func announce(cmd *cobra.Command, f folder, cfg settings.Config) error {
 		return err
 	}
 	t := trial{Folder: string(f), Server: s.Target.Servers[0], Pin: s.Target.CAPin, Context: name}
-	if t.LoginLink, err = loginLink(s); err != nil { // the trial of an earlier release has no users until it is finalized
+	t.LoginLink, err = firstrun.LoginLink(s, api.CreateUserRequest{Username: adminName}, tokenTTL)
+	if err != nil { // the trial of an earlier release has no users until it is finalized
 		s.Say("no login link for the web interface: %v; %s", err, fault.From(err).Remedy)
 	}
 	join := cli.AgentJoin{Program: sibling("csm-agent"), Controllers: []string{cfg.Listen.Agents}, Pin: t.Pin, Cluster: clusterName,

@@ -6,6 +6,7 @@ package hostsetup
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,6 +19,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
@@ -26,11 +28,17 @@ import (
 )
 
 // Choices are the keys of controller.yaml that flags can write.
-type Choices struct{ Name, Region, Advertise, Seal string }
+type Choices struct {
+	Name, Region, Advertise, Seal string
+	// IsFirst lets the region default. A controller that joins must name its own, or it could count for the wrong one.
+	IsFirst bool
+	// FillsAll writes the defaults even if no flag is given.
+	FillsAll bool
+}
 
 // AddFlags declares those flags.
 func (c *Choices) AddFlags(f *pflag.FlagSet) {
-	f.StringVar(&c.Region, "region", "", "region of this controller; this flag, --name, --advertise and --seal write controller.yaml")
+	f.StringVar(&c.Region, "region", "", "region of this controller (for init, default: default); this flag, --name, --advertise and --seal write controller.yaml")
 	f.StringVar(&c.Name, "name", "", "name of this controller (default: the host name)")
 	f.StringVar(&c.Advertise, "advertise", "", "name or address at which others reach it (default: the host's address, if it has one only)")
 	f.StringVar(&c.Seal, "seal", "", "what encrypts its keys on disk: file (default) or systemd-credential")
@@ -38,7 +46,7 @@ func (c *Choices) AddFlags(f *pflag.FlagSet) {
 
 // Write puts the choices into the file at path, which keeps its other keys. It adds peers if the file names none.
 func (c Choices) Write(path string, peers []string) error {
-	if c == (Choices{}) {
+	if cmp.Or(c.Name, c.Region, c.Advertise, c.Seal) == "" && !c.FillsAll {
 		return nil
 	}
 	present, err := os.ReadFile(path)
@@ -125,7 +133,11 @@ func (c Choices) edit(text []byte, peers []string) (_ []byte, err error) {
 // withDefaults fills in what neither a flag nor the file says.
 func (c Choices) withDefaults(present map[string]any) (_ Choices, err error) {
 	if c.Region == "" && present["region"] == nil {
-		return c, fault.New(fault.Invalid, "usage", "this controller has no region").Do("add one, such as --region eu-west")
+		if !c.IsFirst {
+			return c, fault.New(fault.Invalid, "usage", "this controller has no region").
+				Do("add one, such as --region eu-west; `csm system controllers` shows those of the others")
+		}
+		c.Region = cli.DefaultRegion
 	}
 	if c.Name == "" && present["name"] == nil {
 		host, _ := os.Hostname() // the check of the file refuses an empty name

@@ -24,6 +24,12 @@ func Unseal(ctx context.Context, cfg settings.Config, shares []string) error {
 }
 
 // call sends a request to the controller that runs on this data folder.
+// IsServing reports whether a controller runs with this data folder.
+func IsServing(ctx context.Context, cfg settings.Config) bool {
+	c, err := (&net.Dialer{}).DialContext(ctx, "unix", datadir.Dir(cfg.DataDir).Socket())
+	return err == nil && c.Close() == nil
+}
+
 func call(ctx context.Context, d datadir.Dir, path string, req adminRequest) (adminResponse, error) {
 	client := &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {

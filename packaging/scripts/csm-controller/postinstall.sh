@@ -45,6 +45,6 @@ if systemctl --quiet is-active csm-controller.service; then
 elif [ -e /var/lib/csm/node.json ]; then
   echo "csm-controller: not started. When you want it: systemctl enable --now csm-controller"
 elif [ "$first" = yes ]; then
-  echo "csm-controller: not started. For a new system, run: csm-controller init --start --region REGION"
+  echo "csm-controller: not started. For a new system, run: csm-controller init --cluster NAME"
   echo "csm-controller: To join one, run the command that 'csm system join-command' prints."
 fi

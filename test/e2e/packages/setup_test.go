@@ -3,9 +3,9 @@
 package packages_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -15,28 +15,20 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
-var update = flag.Bool("update", false, "write the real output into docs/start/setup.md")
-
-// copied finds the words that the reader copies from an earlier output.
-var copied = map[string]*regexp.Regexp{
-	"csmc_…":                   regexp.MustCompile(`csmc_[\w-]+`),
-	"--pin sha256:…":           regexp.MustCompile(`--pin sha256:\w+`),
-	"--fingerprint …":          regexp.MustCompile(`--fingerprint [0-9a-f]{64}`),
-	"csm-agent join --start …": regexp.MustCompile(`csm-agent join --start .*\n.*\nEOF`),
-}
-
-// elided matches tokens and hashes, of which the page shows only the prefix.
-var elided = regexp.MustCompile(`(csm[ct]_)[\w-]+|[0-9a-f]{64}`)
-
-// installer is a reader of docs/start/setup.md.
+// installer is a reader of docs/start/setup.md. Apart from the first command, the reader pastes only what was printed.
 type installer struct {
-	controllers  []site
-	laptop, node site
-	typed        manual.Shell
-	joined       int // controllers that have run join
+	t *testing.T
+	// folder holds the programs if they are not in PATH.
+	folder      string
+	controllers []site
+	node        site
+	// regions are those of the second and third controller.
+	regions []string
+	// left are the commands of the page that have not been typed yet.
+	left []string
 }
 
-func TestSixCommandsUnderSystemd(t *testing.T) {
+func TestFiveCommandsWithPackagesUnderSystemd(t *testing.T) {
 	tier.Full(t) // boots machines of its own as root
 	build(t, "csm", "deb")
 	debian(t)
@@ -45,90 +37,155 @@ func TestSixCommandsUnderSystemd(t *testing.T) {
 		return
 	}
 
-	r := newInstaller(t, binds)
-	page := manual.Read(t, "start/setup.md").Replay(func(e manual.Exchange) []string {
-		out := r.enter(e.Command)
-		r.copyFrom(out)
-
-		lines, err := e.Excerpt(elided.ReplaceAllString(strings.ReplaceAll(out, "10.88.0.", "10.0.0."), "$1…"))
-		if err != nil {
-			t.Errorf("%v, but:\n%s", err, out)
-		}
-		return lines
-	})
+	r := newInstaller(t, binds, "cd /packages && dpkg -i csm_*.deb csm-controller_*.deb", "dpkg -i /packages/csm-agent_*.deb")
+	r.regions = []string{"default", "default"}
+	r.follow()
 
 	for _, s := range r.controllers {
 		s.do("systemctl is-enabled csm-controller")
 	}
 	r.node.do("systemctl is-enabled csm-agent")
-
-	if *update {
-		if err := os.WriteFile("../../../docs/start/setup.md", []byte(page), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 }
 
-func newInstaller(t *testing.T, binds []string) *installer {
-	install := func(number int, name, packages string) site {
-		s := bootLikeRHEL(t, number, binds...)
-		s.do("hostname " + name + " && cd /packages && dpkg -i " + packages)
-		return s
+func TestFiveCommandsWithGoInstallInThreeRegions(t *testing.T) {
+	tier.Full(t) // boots machines of its own as root
+	programs := goInstall(t)
+	debian(t)
+	binds := append(cassandraBinds(t), programs+":/programs")
+	if !inOwnNetwork(t) {
+		return
 	}
 
-	r := &installer{typed: manual.Shell{Words: map[string]string{"10.0.0.": "10.88.0."}}}
-	r.node = install(11, "n1", "csm-agent_*.deb")
+	const install = "chmod 700 /root && mkdir -p /root/go && cp -r /programs /root/go/bin"
+	r := newInstaller(t, binds, install, install+" && useradd --system cassandra")
+	r.folder, r.regions = "/root/go/bin/", []string{"us-east", "ap-south"}
+	r.follow()
+}
+
+// goInstall runs the README's command, and returns the folder of the programs.
+func goInstall(t *testing.T) string {
+	folder := filepath.Join(source(t), "build/go-install")
+	if os.Getenv(inNetwork) != "" {
+		return folder
+	}
+
+	command := regexp.MustCompile(`(?m)^go install .*`).FindString(string(manual.Read(t, "../README.md")))
+	c := exec.CommandContext(t.Context(), "sh", "-c", command)
+	c.Dir, c.Env = source(t), append(os.Environ(), "GOBIN="+folder)
+	if out, err := c.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+	return folder
+}
+
+func newInstaller(t *testing.T, binds []string, onController, onNode string) *installer {
+	r := &installer{t: t}
+	for line := range strings.Lines(manual.Read(t, "start/setup.md").Blocks("sh")[0].Text) {
+		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+			r.left = append(r.left, line)
+		}
+	}
+	if got := len(r.left); got != 5 {
+		t.Fatalf("commands on the page: got %d, want 5", got)
+	}
+
+	install := func(number int, name, script string) site {
+		s := bootLikeRHEL(t, number, binds...)
+		s.do("hostname " + name + " && " + script)
+		return s
+	}
+	r.node = install(11, "n1", onNode)
 	r.node.withCassandra()
 	r.node.write("/etc/cassandra/cassandra.yaml", plaintextYAML(address(11)), 0o644)
 	r.node.do("systemctl start cassandra")
 
 	for n := 1; n <= 3; n++ {
-		r.controllers = append(r.controllers, install(n, fmt.Sprint("csm", n), "csm_*.deb csm-controller_*.deb"))
+		r.controllers = append(r.controllers, install(n, fmt.Sprint("csm", n), onController))
 	}
-	r.laptop = install(100, "laptop", "csm_*.deb")
 	return r
 }
 
-func (r *installer) copyFrom(out string) {
-	for word, pattern := range copied {
-		if found := pattern.FindString(out); found != "" {
-			r.typed.Words[word] = found
-		}
+// next takes a command from the page, and requires that the printed one fits it.
+func (r *installer) next(printed string) string {
+	r.t.Helper()
+	shown := r.left[0]
+	r.left = r.left[1:]
+
+	pattern := "(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(shown), "…", ".*") + "$"
+	if !regexp.MustCompile(pattern).MatchString(strings.ReplaceAll(printed, r.folder, "")) {
+		r.t.Fatalf("the printed command: got %s, want %s", printed, shown)
 	}
-	r.typed.Words["--ca-pin sha256:…"] = strings.Replace(r.typed.Words["--pin sha256:…"], "--pin", "--ca-pin", 1)
+	return printed
 }
 
-// enter types a command on the host that the prose names, and does what else the prose says.
-func (r *installer) enter(command string) string {
-	first, script := r.controllers[0], "cd /root && "+r.typed.Fill(command)
-	onLaptop := "unset CSM_CONFIG; " + script
+func (r *installer) follow() {
+	first := r.controllers[0].openConsole()
+	first.paste(r.next(r.folder + r.left[0]))
 
-	switch {
-	case strings.HasPrefix(command, "csm-controller init"):
-		return first.do(script)
-
-	case strings.Contains(command, "csm-controller join"):
-		r.joined++
-		r.controllers[r.joined].do("{ " + script + "; echo exit $?; } >/root/join.log 2>&1 &")
-		return r.controllers[r.joined].until("cat /root/join.log", approval.MatchString)
-
-	case strings.HasPrefix(command, "csm system approve"):
-		defer r.controllers[r.joined].until("tail -n 1 /root/join.log", is("exit 0"))
-		return first.do(script)
-
-	case strings.HasPrefix(command, "csm context set"):
-		first.awaitVoters()
-		r.laptop.write("/root/admin.pem", first.do("cat /root/admin.pem && rm /root/admin.pem /root/csm-recovery.key")+"\n", 0o600)
-
-	case strings.HasPrefix(command, "csm-agent join"):
-		r.node.until("ss -ltn", has(":9042"))
-		return r.node.do(script)
-
-	case command == "csm status": // a new controller needs some seconds before it signs
-		r.laptop.until(onLaptop, has("healthy"))
-
-	case strings.HasPrefix(command, "csm node list"):
-		r.laptop.until(onLaptop, has(" yes "))
+	join := first.await(`^echo 'csmc_.*\n`)
+	for i, s := range r.controllers[1:] {
+		r.admit(first, s, strings.Replace(strings.TrimSpace(join), "--region default", "--region "+r.regions[i], 1))
 	}
-	return r.laptop.do(onLaptop)
+
+	first.await(`^browser: +https://`)
+	joinNode, secure := first.await(`^\S*csm-agent join .*\n.*\nEOF`), first.await(`^(\S*csm cluster secure .*)\n`)
+	r.joinNode(joinNode)
+
+	second := r.controllers[0].openConsole()
+	second.paste(r.next(secure))
+	second.paste(second.await(`type "(\S+)" to go on:`))
+	second.await(`prod-eu is secured`)
+	second.succeeds()
+
+	r.checkFitForProduction(second)
+}
+
+func (r *installer) admit(first *console, s site, join string) {
+	c := s.openConsole()
+	c.paste(r.next(join))
+	key := c.await(`key of this controller: (\w{64})`)
+
+	first.await(`paste the key`)
+	first.paste(strings.Repeat("0", 64))
+	first.await(`no waiting controller has this key`)
+
+	first.paste(key)
+	first.await(`has joined`)
+}
+
+func (r *installer) joinNode(join string) {
+	r.node.until("ss -ltn", has(":9042"))
+	c := r.node.openConsole()
+	c.paste(r.next(join) + "\n") // people select the empty line too
+
+	c.await(`Allow that on this host\? \[y/N\]`)
+	c.paste("y")
+	c.await(`next, where you run csm: csm cluster secure prod-eu`)
+	c.await(`started csm-agent.service|the agent runs in this terminal`)
+}
+
+func (r *installer) checkFitForProduction(c *console) {
+	csm := "unset CSM_CONFIG; " + r.folder + "csm "
+	first := r.controllers[0]
+	first.until(csm+`system controllers -o json | grep -c '"voter": true'`, is("3"))
+	first.until(csm+"backup list", has(" ready "))
+	first.do(csm + "user link alice")
+
+	issuers := first.do(csm + `ca get root -o json | python3 -c 'import json, sys
+print([i["region"] for i in json.load(sys.stdin)["issuers"] if i["kind"] == "issuing" and len(i["baseUrls"]) == 3])'`)
+	for _, region := range append(r.regions, "default") {
+		if !strings.Contains(issuers, "'"+region+"'") {
+			r.t.Errorf("regions whose issuing CA names three controllers: got %s, want also %s", issuers, region)
+		}
+	}
+
+	c.paste(r.folder + "csm doctor")
+	c.await(`(?s)Production still lacks:.*recovery share still lies on csm1.*no channel.*backups stay on`)
+	c.succeeds()
+
+	// Another controller must know of the share too.
+	viaThird := csm + "doctor --server https://" + address(3) + ":9640 2>&1 | grep -c 'recovery share'"
+	first.until(viaThird, is("1"))
+	first.do("rm /var/lib/csm-recovery.key")
+	first.until(viaThird, is("0"))
 }

@@ -57,6 +57,7 @@ type Diagnosis struct {
 	ConnectedNodes int       `json:"connectedNodes" example:"12" doc:"nodes whose agent is connected"`
 	FirstExpiry    time.Time `json:"firstExpiry,omitzero" doc:"when the first certificate in the nodes' stores expires"`
 
+	Lacks   []Finding         `json:"lacks,omitempty" doc:"what a system in production should still get; only for callers with a system-wide role, and not in a trial"`
 	Omitted []OmittedFindings `json:"omitted,omitempty" doc:"only in a brief diagnosis: one entry for each finding"`
 }
 

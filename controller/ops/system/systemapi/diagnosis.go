@@ -90,6 +90,7 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Di
 		return nil, err
 	}
 	diagnosed, _ := s.slowConditions(ctx, status.control.Members, status.Conditions)
+	shares, diagnosed := splitShares(diagnosed)
 	outdated := !status.Quorum || staleness.IsOld(status.control.Age)
 	current := !outdated && !in.SkipNodes && !anyCheckFailed(slices.Concat(diagnosed, status.Conditions))
 	diagnosed = slices.DeleteFunc(diagnosed, func(c health.Condition) bool { return !reach.Covers(c.Resource) || !in.asksFor(c) })
@@ -112,6 +113,9 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Di
 		Diagnosed: conditionFacts(diagnosed)}
 
 	d := Diagnosis{Diagnosis: doctor.Diagnose(facts, limits), Outdated: outdated}
+	if reach.Everything() && !s.Env.IsTrial {
+		d.Lacks = s.productionLacks(ctx, status.control.Members, shares)
+	}
 	if in.Summary {
 		if err := s.summarise(ctx, in, clusters, &d); err != nil {
 			return nil, err

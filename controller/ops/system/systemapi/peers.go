@@ -33,7 +33,7 @@ func (s conditionService) ListOwnConditions(ctx context.Context, _ *clusterv1.Li
 	own := slices.DeleteFunc(s.d.Health.Conditions(ctx), func(c health.Condition) bool {
 		return c.Resource != resource.Controller(s.d.Env.Controller) && c.Kind().Observer != health.Witness
 	})
-	encoded, err := json.Marshal(own)
+	encoded, err := json.Marshal(append(own, s.d.shareConditions()...))
 	return &clusterv1.ListOwnConditionsResponse{Conditions: encoded}, err
 }
 

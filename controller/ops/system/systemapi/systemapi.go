@@ -35,6 +35,10 @@ type Deps struct {
 	Pin func(ctx context.Context) string
 	// LastBackup returns the newest verified backup.
 	LastBackup func(ctx context.Context) (backup.Backup, error)
+	// BackupTarget returns where backups go.
+	BackupTarget func(ctx context.Context) (backup.Target, error)
+	// SharePlaces are the files on this host that may be the recovery share.
+	SharePlaces []string
 	// Stopping reports whether this controller is shutting down, which makes it unready.
 	Stopping func() bool
 	// Identity returns the certificate that this controller presents.

@@ -24,6 +24,7 @@ func Doctor(a *cli.App) *cobra.Command {
 			"expire, the first line says: do NOT restart that node. It exits with 10 if it finds a warning or worse.\n" +
 			"The verdict on a cluster's safety leaves the exit code alone; `csm check safety` fails on it.\n" +
 			"On a terminal, a cause that many nodes share is one paragraph; -o wide lists each node.\n" +
+			"Last, it lists what production still lacks, such as a channel. That changes no exit code.\n" +
 			"If no controller answers, run `csm-agent doctor` on a node.",
 		Example: "  csm doctor\n  csm doctor -c prod-eu\n  csm doctor -o json | jq '.[] | select(.severity==\"critical\")'"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
@@ -40,14 +41,28 @@ func Doctor(a *cli.App) *cobra.Command {
 		if err := printFindings(s, findings); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(findings, failsDoctor) {
-			return fault.New(fault.Differs, "findings", "")
-		}
 		if len(findings) == 0 {
 			s.Say("no problems found")
 		}
+		sayLacks(s, e.diagnosis.Lacks)
+
+		if slices.ContainsFunc(findings, failsDoctor) {
+			return fault.New(fault.Differs, "findings", "")
+		}
 		return nil
 	})
+}
+
+// sayLacks uses standard error, because scripts take an empty output for "no problems".
+func sayLacks(s *cli.Session, lacks []doctor.Finding) {
+	if len(lacks) == 0 || s.Machine() {
+		return
+	}
+
+	s.Say("\nProduction still lacks:")
+	for _, f := range lacks {
+		s.Say("  - %s\n    do:  %s", ui.OneLine(f.Message), ui.OneLine(f.Next))
+	}
 }
 
 func failsDoctor(f doctor.Finding) bool {

@@ -37,7 +37,7 @@ func systemControllers(a *cli.App) *cobra.Command {
 	})
 }
 
-const joinCommands = `# On the new controller, as root. Add --region REGION unless its controller.yaml has one:
+const joinCommands = `# On the new controller, as root. It needs a region, from --region or its controller.yaml:
 %s
 # then here, with the fingerprint that it prints:
 csm system approve %s --fingerprint FINGERPRINT
@@ -75,7 +75,11 @@ func systemToken(a *cli.App) *cobra.Command {
 		if body.Controller != "" {
 			flags = []string{"--name", body.Controller}
 		}
-		join := cli.ControllerJoin(joinPeers(s), t.CAPin, t.Token, flags...)
+		st, _, _ := cli.Get(s, op.GetSystem())      // the caller may not read it
+		if hasNoRegions(st) && ui.Terminal(s.Out) { // a script's host has its region in controller.yaml
+			flags = append(flags, "--region", cli.DefaultRegion)
+		}
+		join := cli.ControllerJoin("csm-controller", joinPeers(st), t.CAPin, t.Token, flags...)
 		if !ui.Terminal(s.Out) {
 			join = fmt.Sprintf(withFallback, join, t.Token, t.CAPin)
 		}
@@ -83,9 +87,12 @@ func systemToken(a *cli.App) *cobra.Command {
 	})
 }
 
-// joinPeers returns the addresses of the reachable controllers, or none if the caller cannot read them.
-func joinPeers(s *cli.Session) (peers []string) {
-	st, _, _ := cli.Get(s, op.GetSystem())
+func hasNoRegions(st api.Status) bool {
+	return len(st.Regions) == 1 && resource.Last(st.Regions[0].Name) == cli.DefaultRegion
+}
+
+// joinPeers returns the addresses of the reachable controllers.
+func joinPeers(st api.Status) (peers []string) {
 	for _, c := range st.Controllers {
 		if c.Reachable {
 			peers = append(peers, c.Address)

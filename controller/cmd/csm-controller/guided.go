@@ -1,0 +1,111 @@
+package main
+
+import (
+	"context"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/datadir"
+	"github.com/cassandra-security-manager/csm/controller/server/firstrun"
+	"github.com/cassandra-security-manager/csm/controller/server/hostsetup"
+	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/controller/server/setup"
+	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// initGuided is `init --cluster`: it creates and starts the controller, and then guides the operator through the rest.
+func (r *initRequest) initGuided(cmd *cobra.Command) error {
+	if cli.Of(cmd).Machine() {
+		return fault.New(fault.Invalid, "usage", "--cluster prints commands for a person, and has no other format").Do("leave out --output")
+	}
+	if err := r.guide.Check(); err != nil {
+		return err
+	}
+
+	r.start, r.choices.FillsAll = true, true
+	cfg, service, err := prepareHost(cmd, r.choices, nil)
+	if err != nil {
+		return err
+	}
+	if err := r.guide.FillNetworks(cmd.Context(), cfg.Advertise); err != nil {
+		return err
+	}
+	if !cmd.Flags().Changed("recovery-out") {
+		r.RecoveryOut = datadir.Dir(cfg.DataDir).RecoveryShare()
+	}
+	if err := r.requireAdminFile(cfg); err != nil {
+		return err
+	}
+
+	if service == nil {
+		return r.guideInForeground(cmd, cfg)
+	}
+	if err := initService(cmd, service, cfg, r.InitOptions); err != nil {
+		return err
+	}
+	return r.runGuide(cmd, cfg)
+}
+
+func (r *initRequest) requireAdminFile(cfg settings.Config) error {
+	if _, err := os.Stat(r.AdminOut); err == nil || !setup.Installed(cfg) {
+		return nil
+	}
+	if _, err := os.Stat(datadir.Dir(cfg.DataDir).Path("admin-out")); err == nil { // initService moves it
+		return nil
+	}
+
+	return fault.New(fault.Invalid, "admin-file", "this host holds a controller already, and %s is not here", r.AdminOut).
+		Do("name the administrator's file with --admin-out FILE")
+}
+
+func (r *initRequest) runGuide(cmd *cobra.Command, cfg settings.Config) error {
+	installed, err := describeInstalled(cfg)
+	if err != nil {
+		return err
+	}
+	guide, err := firstrun.LogIn(cmd, cfg, installed.Pin, r.AdminOut)
+	if err != nil {
+		return err
+	}
+	return guide.Run(r.guide)
+}
+
+// guideInForeground is for a host without the package. The controller outlives a guide that fails, because others may depend on it.
+func (r *initRequest) guideInForeground(cmd *cobra.Command, cfg settings.Config) error {
+	if localadmin.IsServing(cmd.Context(), cfg) {
+		return r.runGuide(cmd, cfg)
+	}
+	if !setup.Installed(cfg) {
+		if _, err := r.create(cmd, cfg); err != nil {
+			return err
+		}
+	}
+
+	g := cli.Of(cmd)
+	hostsetup.MakeBackupFolder(g, options(cmd).Path, cfg)
+	log, err := quiet(cfg.Log).Logger(g.Err) // the log would bury the questions
+	if err != nil {
+		return err
+	}
+
+	ctx, stop := context.WithCancel(cmd.Context())
+	defer stop()
+	cmd.SetContext(ctx)
+	err = server.Run(ctx, cfg, log, func() {
+		go func() {
+			if err := r.runGuide(cmd, cfg); err != nil && ctx.Err() == nil {
+				g.Fail(err)
+			}
+			g.Say("\nThe controller runs in this terminal, so use another for csm. In production, let a\n" +
+				"service manager start `csm-controller run`; the package has a unit for that.")
+		}()
+	})
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
+}
