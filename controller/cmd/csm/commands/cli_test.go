@@ -420,6 +420,7 @@ func TestTheDoctorNamesTheNextCommand(t *testing.T) {
 	if r := u.exits(0, u.run("doctor")); r.out != "" || !strings.Contains(r.err, "no problems found") {
 		t.Errorf("%q %q", r.out, r.err)
 	}
+	u.wantText(u.exits(0, u.run("doctor")).err, "Production still lacks", "csm notify create", "backups stay on")
 	u.ok(u.run("system", "freeze", "--reason", "x", "--plan",
 		strings.Fields(u.ok(u.run("system", "freeze", "--reason", "x", "--dry-run")).err)[1][:16]))
 	u.w.Quorum.Lose()
