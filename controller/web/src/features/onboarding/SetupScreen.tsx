@@ -19,6 +19,7 @@ import { Note, Page, Section } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
 import { Status } from '@/ui/Status'
 import { CreateCluster } from './CreateCluster'
+import { Lacks } from './Lacks'
 import classes from './Setup.module.css'
 
 interface Item {
@@ -132,7 +133,8 @@ const isDone = ({ source, found }: Item) => !source?.error && !!found?.length
 
 /** The checklist stores nothing. A step is done while the thing exists. */
 export default function SetupScreen() {
-  const items = useChecklist(useTenant())
+  const tenant = useTenant()
+  const items = useChecklist(tenant)
   return (
     <Page title="Setup" description={`${items.filter(isDone).length} of ${items.length} steps are done.`}>
       <Section>
@@ -170,6 +172,7 @@ export default function SetupScreen() {
           })}
         </ol>
       </Section>
+      <Lacks tenant={tenant} />
     </Page>
   )
 }
