@@ -62,7 +62,7 @@ func start(t *testing.T, objectLock bool) *system {
 	c := s.Controllers[0]
 	s.shell.Env = []string{"CSM_SERVER=https://" + c.Address(9640), "CSM_CA_PIN=" + s.API.Pin, "CSM_CERT=" + s.AdminFile,
 		"CSM_KEY=" + s.AdminFile}
-	s.shell.Words["csm-controller "], s.shell.Words["recovery.key"] = "csm-controller --config "+c.Config+" ", s.Recovery()
+	s.shell.Words["csm-controller "], s.shell.Words["csm-recovery.key"] = "csm-controller --config "+c.Config+" ", s.Recovery()
 	return s
 }
 
