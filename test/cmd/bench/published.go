@@ -17,18 +17,11 @@ var published = map[string][]row{
 		{"Retire the old root", "retire of the old root"},
 		{"Failed queries and connections while retiring", "retire of the old root: failed queries and connections"},
 	},
-	"examine": {
-		{"Examine three real nodes", "examine, three nodes"},
-		{"Examine a hundred stand-ins", "examine, 100 stand-ins"},
-	},
 	"links": {
 		{"Failed queries without cuts", "control: failed queries"},
 		{"Failed queries with drained connections", "drained: failed queries"},
 		{"Failed queries with resets, one request timeout apart", "spaced resets: failed queries"},
 		{"Failed queries with resets without a pause", "unspaced resets: failed queries"},
-	},
-	"migration": {
-		{"Time that a migration to TLS adds to each restart, mean", "migration: added to a restart, mean"},
 	},
 	"agent": {
 		{"Resident memory of an idle agent", "agent, resident"},
@@ -44,21 +37,13 @@ var published = map[string][]row{
 	"gateway": {
 		{"Queries through the gateway", "queries/s through the gateway"},
 	},
-	"bundles": {
-		{"Revoke a bundle until its open session is refused, slowest of 10", "revoked bundle's open session is refused after"},
-	},
 	"issue": {
 		{"One certificate for a single client, median", "p50, P-384, 1 clients"},
 		{"Certificates for 64 clients", "certificates/s, P-384, 64 clients"},
-		{"Latency at that rate, p99", "p99, P-384, 64 clients"},
 		{"Hybrid certificates (P-384 and ML-DSA-65)", "hybrid certificates/s, 64 clients"},
 	},
 	"scale": {
 		{"Status", "CPU: status"},
-		{"Inventory of a tenant with ten certificates", "CPU: inventory of a small tenant"},
-		{"Page of expiries", "CPU: page of expiringItems?pageSize=10"},
-		{"Page of expiries after a new certificate", "CPU: issue a certificate, then a page of expiringItems"},
-		{"Create an application", "CPU: create an application"},
 		{"Assess the large tenant", "CPU: assessment"},
 		{"Peak resident memory", "controller's peak resident memory"},
 		{"Read with 1,000 connections, p95", "read with 1000 connections, p95"},
@@ -66,9 +51,6 @@ var published = map[string][]row{
 	"certificates": {
 		{"RSA-4096 certificate with a prepared key, p95", "RSA-4096 certificate with a server-made key, p95"},
 		{"RSA-4096 certificate without a prepared key, p95", "RSA-4096 certificate with a server-made key, none prepared, p95"},
-	},
-	"hsm": {
-		{"Certificates with CA keys in SoftHSM", "certificates/s, CA keys in SoftHSM"},
 	},
 	"failover": {
 		{"Leader killed, until the next certificate, median", "leader killed to next certificate, p50"},
@@ -87,42 +69,19 @@ var published = map[string][]row{
 	"large-fleet": {
 		{"Status of 10,000 nodes, median", "status, with 10000 nodes"},
 		{"Controllers' memory for each of 10,000 agents", "controllers' memory for an agent"},
-		{"Diagnosis of 10,000 nodes in the browser, median", "web: diagnosis of 10000 nodes shown"},
-		{"A freeze of 10,000 agents is answered", "one command to all agents, its answer"},
-		{"It reaches the last of them", "one command to all agents, last"},
-		{"All are back after all controllers were killed", "restart of all controllers to agents healthy, last"},
+		{"10,000 agents are back after all controllers were killed", "restart of all controllers to agents healthy, last"},
 	},
 	"large-ring": {
 		{"Replace the root of 1,000 nodes", "root of 1000 simulated nodes replaced"},
-		{"The controller's processor time for that", "controller's processor time for that"},
-		{"Links closed in that rotation", "links closed in a routine rotation"},
 		{"Replace the root in an emergency", "emergency: root replaced"},
 		{"Of that, end every old connection", "emergency: every old connection ended"},
-		{"Status after one node has changed", "status after one report"},
-		{"Metrics after one node has changed", "metrics after one report"},
-		{"A freeze, until its answer", "a freeze, until its answer"},
-		{"Allocations when one node goes down", "allocations when one node goes down"},
-		{"Raft entries for one restart", "Raft entries for one restart"},
-		{"Raft entries in a minute outside a migration's window", "Raft entries in a minute outside a migration's window"},
-		{"One report with 200 unchanged clients", "a report with unchanged clients"},
 	},
 	"securing": {
-		{"Restarts that follow one another, by rack", "securing by rack: restarts in a row"},
-		{"Restarts that follow one another, with whole racks", "securing whole racks: restarts in a row"},
 		{"The whole run by rack", "securing by rack: time"},
 		{"The whole run with whole racks", "securing whole racks: time"},
-		{"The controller's processor time by rack", "securing by rack: the controller's processor time"},
-		{"The controller's processor time with whole racks", "securing whole racks: the controller's processor time"},
 		{"Renew all nodes with the default pauses", "renewing all nodes at the widest safe width"},
 	},
-	"push": {
-		{"First push over SSH to 100 hosts", "push over SSH, until every agent is removed"},
-	},
-	"ledger": {
-		{"Search by part of a name, ledger on Cassandra, p95", "search on Cassandra by part of a name, p95"},
-	},
 	"backup": {
-		{"Start after a clean stop", "start to ready after a clean stop"},
 		{"Start after `kill -9`", "start to ready after kill -9"},
 		{"Write a backup and read it back", "backup, written and read back"},
 		{"Restore on an empty machine", "restore on an empty machine"},
@@ -130,16 +89,11 @@ var published = map[string][]row{
 	"upgrade": {
 		{"Finalize an upgrade that copies 250,000 certificates", "table of certificates made again, its leader killed once"},
 	},
-	"audit": {
-		{"Verify a million audit events offline", "offline verification"},
-	},
 	"forecast": {
 		{"Failed renewals that had a warning", "warnings before renewals that then failed"},
 		{"Successful renewals that had a warning", "warnings before renewals that then succeeded"},
 	},
 	"anomalies": {
 		{"NAB score of the held-out series", "NAB score, every third series (held out)"},
-		{"Precision, all 29 series", "anomalies: precision"},
-		{"Recall, all 29 series", "anomalies: recall"},
 	},
 }
