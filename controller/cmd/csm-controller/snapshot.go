@@ -87,7 +87,7 @@ func snapshotInspect() *cobra.Command {
 		Use: "inspect FILE", Short: "Show what a backup contains, and check that it is complete", Args: cobra.ExactArgs(1),
 		Long: "Without a key the command reads the header and verifies the checksum. With the recovery share (or an age identity) it also decrypts the backup and restores it as a\n" +
 			"test in a temporary folder. It needs no controller. FILE may be s3://BUCKET/KEY, with the section s3 of the configuration.",
-		Example: "  csm-controller backup inspect /var/backups/csm/20261122t043000z-1842.csmbackup --recovery-share recovery.key",
+		Example: "  csm-controller backup inspect /var/backups/csm/20261122t043000z-1842.csmbackup --recovery-share csm-recovery.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			keys, err := o.keys()
 			if err != nil {
@@ -147,7 +147,7 @@ func snapshotRestore() *cobra.Command {
 			"The system keeps its id, CAs, administrators and agents. Everything that was written after the backup is lost.\n" +
 			"Renewals go on, but other unfinished work waits for `csm backup resume`. Beside a running original, use --rehearsal.\n" +
 			"If the command is interrupted, run it again. FILE may be s3://BUCKET/KEY, as `csm-controller backup list` prints it.",
-		Example: "  csm-controller backup restore /var/backups/csm/20261122t043000z-1842.csmbackup --recovery-share recovery.key",
+		Example: "  csm-controller backup restore /var/backups/csm/20261122t043000z-1842.csmbackup --recovery-share csm-recovery.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg, err := load(cmd)
 			if err != nil {

@@ -19,7 +19,7 @@ func snapshotRestoreArchive() *cobra.Command {
 		Use: "restore-archive FILE", Short: "Copy lost archive segments from a backup to this controller", Args: cobra.ExactArgs(1),
 		Long: "Use it for a backup that is older than the controller's key. Run it as the controller's user; the controller may keep\n" +
 			"running. The state does not change, and the other controllers fetch the segments from this one.",
-		Example: "  csm-controller backup restore-archive 20261122t043000z-1842.csmbackup --recovery-share recovery.key",
+		Example: "  csm-controller backup restore-archive 20261122t043000z-1842.csmbackup --recovery-share csm-recovery.key",
 		RunE:    func(cmd *cobra.Command, args []string) error { return restoreArchive(cmd, args[0], o) },
 	}
 	o.flags(c)

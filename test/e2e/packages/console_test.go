@@ -5,6 +5,7 @@ package packages_test
 import (
 	"crypto/rand"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -31,8 +32,18 @@ func (s site) openConsole() *console {
 		`-c "stty cols 80 rows 24; PS1='\n[\$?]# ' exec bash --norc --noediting" ` + c.screen + " <>" + c.keys + " >/dev/null 2>&1 &")
 	c.await(prompt)
 
-	s.t.Cleanup(func() { s.t.Log(c.text()) })
+	s.t.Cleanup(func() { s.t.Log(withoutMiddle(c.text())) })
 	return c
+}
+
+// withoutMiddle leaves out most of a view that redraws itself.
+func withoutMiddle(screen string) string {
+	const kept = 70
+	lines := strings.SplitAfter(screen, "\n")
+	if len(lines) <= 2*kept {
+		return screen
+	}
+	return strings.Join(slices.Concat(lines[:kept], []string{"…\n"}, lines[len(lines)-kept:]), "")
 }
 
 func (c *console) text() string {

@@ -38,7 +38,7 @@ func restore(a *cli.App) *cobra.Command {
 # 2. on %s, set the old folder aside and restore with the recovery share:
 csm-controller reset-identity --dry-run
 csm-controller reset-identity --yes
-csm-controller backup restore %s --recovery-share recovery.key
+csm-controller backup restore %s --recovery-share csm-recovery.key
 systemctl enable --now csm-controller
 # 3. on each other controller: reset-identity as above, then let it join with a new token:
 csm system join-command

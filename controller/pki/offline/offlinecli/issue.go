@@ -30,8 +30,8 @@ func Issue(o *Order) *cobra.Command {
 			"while the controller of that folder runs; it cannot tell that of a backup. If an HSM or Vault holds the issuer's key, name with --config the controller.yaml\n" +
 			"that tells how this machine reaches it. A copy of the state lies in the folder for temporary files (TMPDIR) meanwhile,\n" +
 			"with its keys encrypted. Run this on a machine that you trust, where the package csm-controller is installed, and put the share away afterwards.",
-		Example: "  csm certificate issue-offline --backup 20260301t120000z-7.csmbackup --share recovery.key --ca root --node prod-eu/n7 --csr n7.csr --out n7.pem --entry n7.entry.json --reason 'INC-4711' --yes\n" +
-			"  csm certificate issue-offline --data-dir /var/lib/csm --share recovery.key --ca root --node prod-eu/n7 --csr n7.csr --out n7.pem --entry n7.entry.json --reason 'INC-4711' --yes"}
+		Example: "  csm certificate issue-offline --backup 20260301t120000z-7.csmbackup --share csm-recovery.key --ca root --node prod-eu/n7 --csr n7.csr --out n7.pem --entry n7.entry.json --reason 'INC-4711' --yes\n" +
+			"  csm certificate issue-offline --data-dir /var/lib/csm --share csm-recovery.key --ca root --node prod-eu/n7 --csr n7.csr --out n7.pem --entry n7.entry.json --reason 'INC-4711' --yes"}
 	f := c.Flags()
 	f.StringVar(&o.DataDir, "data-dir", "", "data folder of a controller, or a copy of it")
 	f.StringVar(&o.Backup, "backup", "", "file of a backup, instead of --data-dir")
