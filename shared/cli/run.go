@@ -84,8 +84,8 @@ func prepare(c *cobra.Command, g *Global, entered *bool) {
 				return cmd.Help()
 			}
 			msg := fmt.Sprintf("there is no command %q", cmd.CommandPath()+" "+args[0])
-			if s := near(cmd, args[0]); len(s) > 0 {
-				return fault.New(fault.Invalid, "usage", "%s", msg).Do("did you mean %q?", cmd.CommandPath()+" "+s[0])
+			if meant := suggestCommands(cmd, args[0]); len(meant) > 0 {
+				return fault.New(fault.Invalid, "usage", "%s", msg).Do("did you mean %s?", listQuoted(meant))
 			}
 			return usage(cmd, msg)
 		}
@@ -93,13 +93,6 @@ func prepare(c *cobra.Command, g *Global, entered *bool) {
 	for _, sub := range c.Commands() {
 		prepare(sub, g, entered)
 	}
-}
-
-func near(c *cobra.Command, arg string) []string {
-	if c.SuggestionsMinimumDistance <= 0 {
-		c.SuggestionsMinimumDistance = 2
-	}
-	return c.SuggestionsFor(arg)
 }
 
 // Problem is an error as -o json prints it (RFC 9457).

@@ -35,6 +35,7 @@ func (p *paste) flags(c *cobra.Command) {
 	f.StringVar(&p.mode, "mode", "observe", "what the agent may do: observe, stage or manage; a secured cluster passes on its nodes' mode")
 	f.StringSliceVar(&p.allow, "allow", nil,
 		"what the agent may do to Cassandra: edit, repair, restart or none (default: in a secured cluster, what its nodes allow)")
+	cli.CompleteFlag(c, "allow", "edit", "repair", "restart", "none")
 	f.StringVar(&p.conf, "config", "/etc/cassandra/cassandra.yaml", "cassandra.yaml on the node; without this flag the agent finds it")
 	f.BoolVar(&p.script, "script", false,
 		"print a shell script that writes agent.yaml, for old agents (default: only as a fallback, unless stdout is a terminal)")

@@ -53,6 +53,17 @@ func firstArgument(c *cobra.Command) string {
 	return words[1]
 }
 
+// CompleteFlag completes a flag with fixed values. In a list, it completes the value after the last comma.
+func CompleteFlag(c *cobra.Command, flag string, values ...string) {
+	_ = c.RegisterFlagCompletionFunc(flag, func(_ *cobra.Command, _ []string, typed string) (out []string, _ cobra.ShellCompDirective) {
+		earlier := typed[:strings.LastIndex(typed, ",")+1]
+		for _, value := range values {
+			out = append(out, earlier+value)
+		}
+		return out, cobra.ShellCompDirectiveNoFileComp
+	})
+}
+
 // CompleteWith completes the first argument with the results of names.
 func (a *App) CompleteWith(names func(*cobra.Command) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {

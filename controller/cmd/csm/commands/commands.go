@@ -99,6 +99,7 @@ func Root() *cobra.Command {
 	)
 	acceptClusters(root, false)
 	useOverview(root)
+	addSuggestions(root)
 	spelling.Keep(root)
 	return root
 }

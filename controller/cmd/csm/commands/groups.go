@@ -32,6 +32,21 @@ const firstDay = `  csm-controller dev              # start a trial; it prints t
   csm status                      # is it fine?
   csm doctor                      # if not: each problem, and what to do`
 
+// guesses are the words that people try for a command, where its name alone would not find it first.
+var guesses = map[string][]string{
+	"cluster get":   {"status"},
+	"node renew":    {"renew"},
+	"rotation plan": {"rotate"},
+	"user link":     {"web", "ui", "browser"},
+}
+
+func addSuggestions(root *cobra.Command) {
+	for path, words := range guesses {
+		c, _, _ := root.Find(strings.Fields(path))
+		c.SuggestFor = append(c.SuggestFor, words...)
+	}
+}
+
 // under adds further commands below a noun.
 func under(noun func(*cli.App) *cobra.Command, more ...func(*cli.App) *cobra.Command) func(*cli.App) *cobra.Command {
 	return func(a *cli.App) *cobra.Command {

@@ -104,6 +104,7 @@ The flags --severity, --for-tenant, --owner, --event and --resource make the cha
 			"  csm notify create system/chat --type slack --secret-file slack.url\n" +
 			"  csm notify create team-mail --type email --url smtp://mail.example.net --from csm@example.net --to dba@example.net"}
 	c.Flags().StringVar(&kind, "type", "", "email, webhook, slack, teams, pagerduty, heartbeat, syslog, cef, ocsf or splunk")
+	cli.CompleteFlag(c, "type", "email", "webhook", "slack", "teams", "pagerduty", "heartbeat", "syslog", "cef", "ocsf", "splunk")
 	_ = c.MarkFlagRequired("type")
 	addDestinationFlags(c)
 	addRuleFlags(c, &first)
