@@ -23,6 +23,11 @@ var (
 // Pipes, the formats other than table, and -v keep the exact values.
 func (g *Global) Readable(text string) string { return g.wording(g.Err).rewrite("", text) }
 
+// Fitted is Readable for prose of several lines, which it also breaks at the width of the terminal.
+func (g *Global) Fitted(text string) string {
+	return fillProse(cleanText(g.Readable(text)), terminalWidth(g.Err))
+}
+
 // wording says how to rewrite texts. Nil leaves them as they are.
 type wording struct {
 	tenant string

@@ -72,6 +72,7 @@ func makePlan(r ring) plan {
 		Names: fleetcli.DescribeKeptNames(keptNames(r)), Risks: r.qualify(risks(r)), Blockers: r.qualify(blockers(r)), Steps: []step{},
 		change: cli.Change{Verb: "adopt", Name: r.Cluster.Name, Etag: consent(r), Grave: true}}
 	p.Hash, p.impact = p.change.Hash(), impactOf(r)
+	p.change.Impact = new(p.impact)
 	add := func(byOperator bool, format string, args ...any) {
 		p.Steps = append(p.Steps, step{fmt.Sprintf(format, args...), byOperator})
 	}

@@ -38,6 +38,25 @@ func TestPlanAndExportMoveTheOutboundKeystore(t *testing.T) {
 	}
 }
 
+func TestOnlyAPackagedCassandraNeedsADecisionAboutPackageUpgrades(t *testing.T) {
+	r := withDoors(t, stock)
+
+	for path, want := range map[string]bool{
+		"/etc/cassandra/cassandra.yaml":      true,
+		"/etc/cassandra/conf/cassandra.yaml": true,
+		"/opt/cassandra/conf/cassandra.yaml": false,
+	} {
+		for _, n := range r.nodes {
+			n.Instance.ConfigPath = path
+		}
+		r.turn()
+
+		if got := strings.Contains(fmt.Sprint(r.plan().Secure.Warnings), "package"); got != want {
+			t.Errorf("%s: got a warning %t, want %t", path, got, want)
+		}
+	}
+}
+
 func TestThePlanWarnsOfPackageUpgradesOnlyIfItEditsTheScript(t *testing.T) {
 	r := withDoors(t, stock)
 	r.spec.Skip = append(r.spec.Skip, tlschange.PostQuantum)

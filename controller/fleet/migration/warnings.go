@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/release"
@@ -60,9 +62,7 @@ func (d *draft) advise(p MigrationPlan) advice {
 			"A client whose contact points are all in that rack cannot start")
 	}
 	if p.editsScript() {
-		a.warn("CSM appends to cassandra-env.sh, so a package upgrade keeps the old script, and a new Cassandra may not start with it. "+
-			"At each upgrade install the package's script, then run `csm protection repair %s` "+
-			"(docs/guides/doors.md#upgrade-the-cassandra-package)", resource.Last(p.Cluster))
+		d.adviseOnScript(&a)
 	}
 
 	if d.roles == nil && len(d.Spec.Seen) > 0 {
@@ -87,6 +87,23 @@ func (d *draft) warnOfNode(m *member, a *advice) {
 	} else if slices.ContainsFunc(facts.GetProofs().GetProofs(), isLostAuditLog) {
 		a.warn("nodetool has turned off or filtered the audit log of %s; run `nodetool enableauditlog` there", name)
 	}
+}
+
+// packageFolder holds the configuration of Apache's deb and rpm packages. The agent does not report who owns a file.
+const packageFolder = "/etc/cassandra/"
+
+func (d *draft) adviseOnScript(a *advice) {
+	repair := "`csm protection repair " + resource.Last(d.Spec.Cluster) + "`"
+	mayBePackaged := func(n hostnames.Node) bool {
+		return n.Instance.ConfigPath == "" || strings.HasPrefix(n.Instance.ConfigPath, packageFolder)
+	}
+
+	if !slices.ContainsFunc(d.reported, mayBePackaged) {
+		a.note("CSM appends to cassandra-env.sh; if you replace that script, run " + repair)
+		return
+	}
+	a.warn("CSM appends to cassandra-env.sh, so a package upgrade keeps the old script, and a new Cassandra may not start with it. "+
+		"At each upgrade install the package's script, then run %s (docs/guides/doors.md#upgrade-the-cassandra-package)", repair)
 }
 
 func (p MigrationPlan) editsScript() bool {
@@ -157,10 +174,26 @@ func (d *draft) noteLostRights(a *advice) {
 }
 
 func (d *draft) warnOfAudit(a *advice) {
-	if !d.warnOfFindings("audit-retention", a) {
-		a.note("the audit log keeps about 204 days with roll_cycle: DAILY, which a current agent writes and " +
-			"`--out-dir` exports; without it, 8 days")
+	if d.warnOfFindings("audit-retention", a) {
+		return
 	}
+
+	a.note("Cassandra keeps its audit log for about 204 days")
+	for _, n := range d.nodes {
+		if mayOmitDailyAuditFiles(n) {
+			a.note("an old agent may leave out roll_cycle: DAILY, and the audit log then lasts 8 days; upgrade the agents first")
+		}
+	}
+}
+
+// mayOmitDailyAuditFiles recognises an older agent by a fact that it does not report.
+func mayOmitDailyAuditFiles(n move.Standing) bool {
+	if !n.Migration.GetManageYaml() {
+		return false
+	}
+
+	doors := n.Migration.GetDoors()
+	return doors == nil || doors.OwnAuditRetention == nil
 }
 
 func (d *draft) warnOfJMX(a *advice) {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -19,6 +20,8 @@ type Change struct {
 	Verb, Name, Etag string
 	// Effects describes each effect of the change.
 	Effects []string
+	// Impact is what the change does to a running cluster, or nil. It stands right above the question.
+	Impact *api.PlanImpact
 	// Grave means that --yes alone does not confirm the change.
 	Grave bool
 	// given is the hash of a plan that a controller computed.
@@ -80,10 +83,15 @@ func (s *Session) confirm(c Change) error {
 }
 
 func (s *Session) askBack(c Change) error {
+	if c.Impact != nil {
+		fmt.Fprintln(s.Err) // a plan stands above
+	}
 	fmt.Fprintln(s.Err, s.Readable(c.Verb+" "+c.Name))
 	for _, e := range c.Effects {
 		fmt.Fprintf(s.Err, "  - %s\n", ui.OneLine(s.Readable(e)))
 	}
+	fmt.Fprint(s.Err, s.Fitted(ImpactLines(c.Impact)))
+
 	want := "yes"
 	if c.Grave || s.Target.Protected {
 		want = Short(c.Name)

@@ -108,9 +108,11 @@ func planCommand(a *cli.App) *cobra.Command {
 		if err := out.writePasses(s, p); err != nil {
 			return err
 		}
-		if err := s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, startLine(r, p))}); err != nil {
+		text := planText(p, startLine(r, p))
+		if err := s.Print(ui.View{Object: raw, Prose: true, Text: text}); err != nil {
 			return err
 		}
+		s.RepeatImpact(text, p.Impact)
 		out.warnOfManifest(s)
 		if r.VerifyEndpoints {
 			s.Say("warning: with --verify-endpoints, a node that gets a new address cannot join its ring until you run `csm cluster keep-names %s`",

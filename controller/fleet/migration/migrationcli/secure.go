@@ -29,6 +29,12 @@ const (
 	maxFileTries = 5
 )
 
+// The names of the stages, for completion. It must work at once, so it does not ask for a plan.
+var (
+	basicStages   = []string{"certificates", "replication", "superuser", "encryption", "logins", "permissions", "audit", "retire"}
+	addableStages = []string{"client-certificates", "nodes-only", "endpoints", "jmx-login", "jmx", "post-quantum", "local-logins", "restore-port"}
+)
+
 // securing is one run of `csm cluster secure`.
 type securing struct {
 	*cli.Session
@@ -64,6 +70,8 @@ func Secure(a *cli.App, adopt Adopt, create CreateBundle) *cobra.Command {
 	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan leaves out or only offers, such as nodes-only")
 	flags.StringVar(&x.body.Quiet, "quiet-period", "", "how long clients are watched before a stage (default 24h; 0s in a trial or for one unused node)")
 	flags.StringArrayVar(&x.body.Windows, "window", nil, "maintenance window in which nodes restart, UTC: 'Mon-Fri 01:00-05:00'")
+	cli.CompleteFlag(c, "skip", slices.Concat(basicStages, addableStages)...)
+	cli.CompleteFlag(c, "add", addableStages...)
 	addRackFlags(c, &x.body.ByRack, &x.body.WholeRacks)
 	x.addFlags(c)
 	x.files.addFlags(c)
@@ -219,6 +227,9 @@ func (x *securing) resumeOrStart() (err error) {
 			Name: func(any) string { return p.PlanHash }}); err != nil {
 			return err
 		}
+	}
+	if x.DryRun && len(p.Blockers) == 0 {
+		x.RepeatImpact(x.planText(p), withChangingClients(p))
 	}
 	x.out.warnOfManifest(x.Session)
 	if len(p.Blockers) > 0 && p.Blockers[0].Code == "migration-runs" {

@@ -49,6 +49,30 @@ func (x *securing) planText(p api.MigrationPlan) string {
 	return out.String()
 }
 
+// maxNamedClients keeps the impact and the question on one screen.
+const maxNamedClients = 5
+
+// withChangingClients returns the plan's impact, with the addresses of the clients that must change.
+func withChangingClients(p api.MigrationPlan) *api.PlanImpact {
+	var addresses []string
+	for _, c := range p.Secure.Clients {
+		if len(c.Needs) > 0 && !slices.Contains(addresses, c.Address) {
+			addresses = append(addresses, c.Address)
+		}
+	}
+	if p.Impact == nil || len(addresses) == 0 {
+		return p.Impact
+	}
+
+	impact := *p.Impact
+	impact.Clients += " (at " + strings.Join(addresses[:min(len(addresses), maxNamedClients)], ", ")
+	if more := len(addresses) - maxNamedClients; more > 0 {
+		impact.Clients += fmt.Sprintf(" and %d more", more)
+	}
+	impact.Clients += "; the plan says how)"
+	return &impact
+}
+
 func (l *lines) addSection(title string, body *lines) {
 	if body.Len() > 0 {
 		l.WriteString("\n" + title + "\n" + body.String())

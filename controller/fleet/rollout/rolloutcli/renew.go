@@ -15,7 +15,8 @@ func Renew(s *cli.Session, cluster string, nodes []string, reason string) error 
 		return err
 	}
 	waves := strings.TrimSuffix(wavesText(p), "\n")
-	change := cli.Change{Verb: "renew the certificates of", Name: cluster, Etag: p.PlanHash, Effects: strings.Split(waves, "\n")}
+	change := cli.Change{Verb: "renew the certificates of", Name: cluster, Etag: p.PlanHash, Effects: strings.Split(waves, "\n"),
+		Impact: p.Impact}
 	if err := s.Confirm(change); err != nil {
 		return err
 	}

@@ -101,7 +101,12 @@ func rolloutPlan(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, again(c, cluster, p.PlanHash[:16]))})
+		text := planText(p, again(c, cluster, p.PlanHash[:16]))
+		if err := s.Print(ui.View{Object: raw, Prose: true, Text: text}); err != nil {
+			return err
+		}
+		s.RepeatImpact(text, p.Impact)
+		return nil
 	})
 }
 

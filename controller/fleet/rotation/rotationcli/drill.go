@@ -80,7 +80,7 @@ func DrillRotation(a *cli.App) *cobra.Command {
 			s.Say("%s", strings.TrimRight(describePlan(p), "\n"))
 		}
 		if err := s.Confirm(cli.Change{Verb: "drill a rotation of", Name: p.Cluster, Etag: p.Hash, Grave: true,
-			Effects: q.effects(site, p)}); err != nil || s.DryRun {
+			Effects: q.effects(site, p), Impact: p.Impact}); err != nil || s.DryRun {
 			return err
 		}
 		if err := s.NeedReason(); err != nil {

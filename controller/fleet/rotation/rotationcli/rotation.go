@@ -169,8 +169,13 @@ func rotationPlan(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, q)}); err != nil || len(p.Blockers) == 0 {
+		text := planText(p, q)
+		if err := s.Print(ui.View{Object: raw, Prose: true, Text: text}); err != nil {
 			return err
+		}
+		if len(p.Blockers) == 0 {
+			s.RepeatImpact(text, p.Impact)
+			return nil
 		}
 		return fault.New(fault.Refused, "rotation-blocked", "it would be refused: %s", p.Blockers[0].Message).Do("%s", p.Blockers[0].Remedy)
 	})
