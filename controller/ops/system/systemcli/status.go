@@ -29,7 +29,8 @@ func Status(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "status", Short: "Show the state of the clusters and the controllers", Args: cobra.NoArgs,
 		Long: "Shows the verdict on each cluster of the tenant, or on the one that you name. `csm doctor` lists what to do.\n" +
 			"Then it shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each\n" +
-			"controller. Exit code 0 when the system is healthy, 10 when there are problems. With --verify every\n" +
+			"controller. On a terminal, the controllers get one line while all of them work; -o wide shows the rest.\n" +
+			"Exit code 0 when the system is healthy, 10 when there are problems. With --verify every\n" +
 			"controller computes a checksum of its state, and csm compares them.",
 		Example: "  csm status\n  csm status --verify\n  csm status -o json | jq .problems"}
 	c.Flags().BoolVar(&verify, "verify", false, "compare the state of all controllers")
@@ -70,41 +71,24 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 		return err
 	}
 
-	var p ui.Pairs
-	p.Add("system", "%s  %s", st.ClusterID, systemStateText(st))
-	if ui.Terminal(s.Out) && s.Format() == "table" {
-		all := len(st.Nodes) + len(st.Conditions)
+	state, isForPeople := systemStateText(st), ui.Terminal(s.Out) && s.Format() == "table"
+	if isForPeople {
 		st = withoutJudged(st, judged)
-		if st.State != "healthy" && len(st.Nodes)+len(st.Conditions) < all {
-			p.Add("problem", "a cluster above needs attention; `csm doctor` says what to do")
-		}
 	}
+
+	var p ui.Pairs
+	if isForPeople && isControlPlaneSound(st) {
+		p.Add("controllers", "%s", describeControllers(st))
+		addProblems(s, &p, st, warnings)
+		return s.Print(ui.View{Pairs: p})
+	}
+
+	p.Add("system", "%s  %s", st.ClusterID, state)
 	p.Add("leader", "%s", cli.Pick(st.Leader, "unknown"))
 	if st.Writes != "" { // a controller of an earlier release does not say
 		p.Add("writes", "%s", st.Writes)
 	}
-	for _, f := range st.Freezes {
-		p.Add("frozen", "%s", s.FreezeText(f))
-	}
-	if g := st.Grace; g != nil {
-		p.Add("grace", "until %s by %s: %s", s.At(g.Until), resource.ActorName(g.Actor), g.Reason)
-	}
-	for _, pr := range st.Problems {
-		p.Add("problem", "%s", pr)
-	}
-	for _, t := range st.Nodes {
-		text := troubleText(t)
-		if tenant := resource.Segment(t.Cluster, "tenants"); tenant != s.Target.Tenant {
-			text = "tenant " + tenant + ", " + text
-		}
-		p.Add(t.Severity, "%s\n%s", text, cli.Pick(t.First.Remedy, "csm doctor -c "+resource.Last(t.Cluster)))
-	}
-	for _, c := range st.Conditions { // after the nodes, whose problems can cause these
-		p.Add(c.Severity, "%s\n%s", c.Message, c.Remedy)
-	}
-	for _, w := range warnings {
-		p.Add("warning", "%s; next: %s", findingText(w), w.Next)
-	}
+	addProblems(s, &p, st, warnings)
 
 	p.Add("answered by", "%s", st.Controller)
 	p.Add("applied", "%d in term %d", st.Applied, st.Term)
@@ -131,6 +115,31 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	return s.Print(controllersView(st.Controllers))
 }
 
+func addProblems(s *cli.Session, p *ui.Pairs, st api.Status, warnings []doctor.Finding) {
+	for _, f := range st.Freezes {
+		p.Add("frozen", "%s", s.FreezeText(f))
+	}
+	if g := st.Grace; g != nil {
+		p.Add("grace", "until %s by %s: %s", s.At(g.Until), resource.ActorName(g.Actor), g.Reason)
+	}
+	for _, pr := range st.Problems {
+		p.Add("problem", "%s", pr)
+	}
+	for _, t := range st.Nodes {
+		text := troubleText(t)
+		if tenant := resource.Segment(t.Cluster, "tenants"); tenant != s.Target.Tenant {
+			text = "tenant " + tenant + ", " + text
+		}
+		p.Add(t.Severity, "%s\n%s", text, cli.Pick(t.First.Remedy, "csm doctor -c "+resource.Last(t.Cluster)))
+	}
+	for _, c := range st.Conditions { // after the nodes, whose problems can cause these
+		p.Add(c.Severity, "%s\n%s", c.Message, c.Remedy)
+	}
+	for _, w := range warnings {
+		p.Add("warning", "%s; next: %s", findingText(w), w.Next)
+	}
+}
+
 // systemStateText never says "healthy" above an error, or while no region can write. Advice, such as work that a restore
 // holds or a stalled disk, leaves the API's state and the exit code unchanged.
 func systemStateText(st api.Status) string {
@@ -142,6 +151,9 @@ func systemStateText(st api.Status) string {
 	}
 	if st.State == "no-quorum" {
 		return "unknown: " + st.Controller + " reaches no quorum"
+	}
+	if clusters := degradingClusters(st); st.State == "degraded" && len(clusters) > 0 {
+		return "degraded because of " + describeClusters(clusters) + ", not the controllers"
 	}
 	return st.State
 }
