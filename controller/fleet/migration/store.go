@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -177,6 +178,10 @@ func (r *run) write(a *state.Apply) error {
 		if _, err := a.Exec(`INSERT OR REPLACE INTO migration_members VALUES (?, ?, ?)`, r.name, m.node, toJSON(m)); err != nil {
 			return err
 		}
+	}
+
+	if r.Ended != 0 {
+		a.Touch(state.Signalled, record.RunEndSignal)
 	}
 
 	r.stored = r.copyMembers()

@@ -18,6 +18,9 @@ func TargetSignals(node string) []string {
 	return out
 }
 
+// RunEndSignal fires when a migration or a rotation of any cluster ends.
+const RunEndSignal = "signals/runEnds"
+
 // ProofSignal returns the signal that fires when a node is asked to probe, or when a proof of it is recorded.
 func ProofSignal(node string) string { return node + "/proofs" }
 

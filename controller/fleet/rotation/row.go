@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -126,6 +127,7 @@ func enterPhase(a *state.Apply, r row, to phases.Phase, message string) error {
 	now, ended := a.Now.UnixMilli(), int64(0)
 	if to.Ended() {
 		ended = now
+		a.Touch(state.Signalled, record.RunEndSignal)
 	}
 	if _, err := a.Exec(`UPDATE rotations SET phase = ?, rollout = '', canary = '', rounds = 0, generation = ?, phase_ms = ?, updated_ms = ?, ended_ms = ?, revision = ? WHERE name = ?`,
 		string(to), a.Index, now, now, ended, a.Index, r.name); err != nil {

@@ -3,6 +3,7 @@ package complianceapi
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
@@ -103,7 +105,8 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			s.remediationRoutes(a)
 		},
 		Loops: []feature.Loop{
-			{Name: "assess compliance", AfterRestore: feature.Local, Leader: true, ByTenant: true, Every: time.Minute, Run: s.assessDue},
+			{Name: "assess compliance", AfterRestore: feature.Local, Leader: true, ByTenant: true, Every: time.Minute,
+				Wake: []string{record.RunEndSignal}, Run: s.assessDue},
 			{Name: "follow remediations", AfterRestore: feature.Held, Leader: true, ByTenant: true, Every: 2 * time.Second,
 				Run: s.remedies.Follow},
 			{Name: "start remediations", AfterRestore: feature.Held, Leader: true, Every: time.Minute, Run: s.remedies.Automate},
@@ -138,16 +141,25 @@ func (s *service) standings(ctx context.Context) (map[string]compliance.Standing
 // assessDue assesses all tenants together once any is due, because they share one pass over the certificates.
 func (s *service) assessDue(ctx context.Context) error {
 	all, err := s.standings(ctx)
+	if err != nil {
+		return err
+	}
+	runEnds, err := state.Read(ctx, s.env.Store, readRunEnds)
+	if err != nil {
+		return fmt.Errorf("read when runs ended: %w", err)
+	}
+
 	var tenants []string
 	due := false
 	for id, standing := range all {
 		if duty.Covers(ctx, resource.Tenant(id)) {
-			tenants, due = append(tenants, id), due || s.env.Clock.Since(standing.Assessed) >= max(interval, restFactor*s.lastPass)
+			tenants, due = append(tenants, id), due || isDue(s.env.Clock.Now(), standing.Assessed, runEnds[id], s.lastPass)
 		}
 	}
-	if err != nil || !due {
-		return err
+	if !due {
+		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	began := time.Now()
