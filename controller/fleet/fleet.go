@@ -54,6 +54,7 @@ type Fleet struct {
 	reachable Controllers
 	regions   func(controller string) string
 	revoked   func(ctx context.Context, q state.Querier, sha256 []byte) (bool, error)
+	steps     StepReader
 
 	// targets is a semaphore that limits concurrent reads of targets.
 	targets chan struct{}

@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/region"
@@ -27,6 +28,8 @@ type nodeLoader struct {
 	pushed      map[string]map[string]bool // by cluster, then by node
 	blockers    move.Blockers
 	protections map[string]protection.Declared
+	// steps is nil until a node needs it.
+	steps health.Steps
 }
 
 func newNodeLoader(ctx context.Context, q state.Querier, now time.Time) (r *nodeLoader, err error) {
@@ -169,6 +172,9 @@ func (r *nodeLoader) addDetails(ctx context.Context, n *Node) (err error) {
 	}
 
 	facts := n.healthFacts()
+	if facts.Restarting, err = r.dropPlannedRestart(ctx, n); err != nil {
+		return err
+	}
 	if all := facts.Obstacles(); len(all) > 0 {
 		n.Obstacle = &all[0]
 	}

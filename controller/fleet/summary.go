@@ -18,14 +18,19 @@ type Trouble struct {
 	First Condition `json:"first" doc:"the condition of the first node by name"`
 }
 
-// Troubles summarises the problems of all nodes, worst first.
+// Troubles summarises the problems of all nodes, worst first. It leaves out what Steps explains.
 func (f *Fleet) Troubles(ctx context.Context) ([]Trouble, error) {
+	steps, err := f.Steps(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	sum := troubleSum{}
-	err := f.eachVerdict(ctx, func(node string, v *verdict) { sum.add(node, v.Conditions) })
+	err = f.eachVerdict(ctx, func(node string, v *verdict) { sum.add(node, steps.Unexplained(v.Conditions)) })
 	return sum.list(), err
 }
 
-// NodeConditions returns the conditions that Troubles counts, in no order.
+// NodeConditions returns the warnings and errors of all nodes, in no order.
 func (f *Fleet) NodeConditions(ctx context.Context) (all []Condition, err error) {
 	err = f.eachVerdict(ctx, func(_ string, v *verdict) { all = append(all, v.Conditions...) })
 	return slices.DeleteFunc(all, func(c Condition) bool { return c.Severity == "info" }), err

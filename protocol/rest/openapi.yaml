@@ -4613,6 +4613,7 @@ components:
             - frozen
             - waiting
             - attention
+            - changing
             - unknown
             - secured
             - sound

@@ -63,18 +63,19 @@ var (
 		Severity: health.Error, Check: health.CheckControllers, NeedsCassandra: true,
 		Doc: "A database role should have ended, but may still work."})
 	databaseUnreachable = health.Define(health.Kind{Type: "database-unreachable", Scope: health.Cluster,
-		Severity: health.Warning, Check: health.CheckControllers, NeedsCassandra: true,
+		Severity: health.Warning, Check: health.CheckControllers, NeedsCassandra: true, During: health.Interruption,
 		Doc: "The controllers cannot connect or log in to a cluster."})
 	rolePending = health.Define(health.Kind{Type: "role-pending", Scope: health.Cluster, Severity: health.Warning,
-		Check: health.CheckControllers, NeedsCassandra: true,
+		Check: health.CheckControllers, NeedsCassandra: true, During: health.Interruption,
 		Doc: "A database role could not be created or changed yet."})
 	accessCannotEnd = health.Define(health.Kind{Type: "access-cannot-end", Scope: health.Cluster,
-		Severity: health.Warning, Check: health.CheckControllers,
+		Severity: health.Warning, Check: health.CheckControllers, During: health.AccessSetup,
 		Doc: "The settings of a cluster do not let CSM end the access of a role."})
 	roleDrift = health.Define(health.Kind{Type: "role-drift", Scope: health.Cluster, Severity: health.Warning,
 		Check: health.CheckControllers, Doc: "Database roles were changed outside CSM."})
 	roleBlocked = health.Define(health.Kind{Type: "role-blocked", Scope: health.Cluster, Severity: health.Warning,
-		Check: health.CheckControllers, Doc: "A database role differs from its declaration, and CSM cannot restore it."})
+		Check: health.CheckControllers, During: health.AccessSetup,
+		Doc: "A database role differs from its declaration, and CSM cannot restore it."})
 	authReplicationWeak = health.Define(health.Kind{Type: "auth-replication-weak", Scope: health.Cluster,
 		Severity: health.Warning, Check: health.CheckControllers, Advice: true,
 		Doc: "The keyspace system_auth has so few replicas that the loss of a node can stop logins."})
@@ -118,11 +119,20 @@ func (c Connection) Conditions(counts RoleCounts) (out []health.Condition) {
 		problem(roleBlocked, counts.activeProblem).
 			Fix("the role differs from its declaration, and apply cannot restore it; {} lists all such roles", "csm db plan"+flag),
 		c.replicationCondition(),
-		problem(databaseSettings, firstFew(c.Status.Warnings)),
+		c.settingsCondition(),
 		problem(broadAccess, c.Status.Broad).Fix("{} finds the permissions that they use", "csm db observe"+flag+" --for 7d"),
 		problem(groupRemovalHeld, firstFew(held)).
 			Fix("these people keep their access; correct the directory, or run {} and have it approved", "csm db apply"+flag),
 		problem(groupNotSynced, firstFew(failed)).Do("see `csm user directory test`; CSM keeps trying"),
 	}
 	return slices.DeleteFunc(out, func(c health.Condition) bool { return c.Message == "" })
+}
+
+// settingsCondition has no message if the settings lack nothing.
+func (c Connection) settingsCondition() health.Condition {
+	condition := databaseSettings.On(Name(c.Cluster), "%s", firstFew(c.Status.Warnings))
+	if c.Status.Partial && len(c.Status.Warnings) == 1 { // the one warning is about the nodes that did not answer
+		condition.During = health.Interruption
+	}
+	return condition
 }

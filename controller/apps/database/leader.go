@@ -55,11 +55,13 @@ var taskKinds = map[string]taskKind{
 // tasksDuringHold go on after a restore: they only read the ring, or end access that was revoked.
 var tasksDuringHold = []string{"survey", Ending, dropped}
 
+// selectTasks makes a survey due after each restart of a migration and at its end, because the previous one is then outdated.
 const selectTasks = `
 SELECT state, cluster, max(generation) FROM database_roles WHERE state IN ('pending', 'ending', 'dropped') GROUP BY 1, 2
 UNION ALL SELECT 'expire', cluster, max(generation) FROM database_roles WHERE ` + expired + ` GROUP BY 2
 UNION ALL SELECT 'follow', cluster, max(generation) FROM database_roles WHERE state = 'active' AND source = 'bundle' GROUP BY 2
-UNION ALL SELECT 'survey', cluster, login_revision FROM databases
+UNION ALL SELECT 'survey', cluster, login_revision + coalesce((SELECT run ->> 'Progress' FROM ring_migrations m
+  WHERE m.cluster = databases.cluster AND end_ms = 0), 0) FROM databases
 UNION ALL SELECT 'replicate', cluster, login_revision FROM databases WHERE status ->> 'mayReplicate'
 UNION ALL SELECT 'groups', cluster, 0 FROM databases WHERE groups <> '[]'`
 

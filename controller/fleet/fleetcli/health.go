@@ -32,6 +32,7 @@ func clusterHealth(a *cli.App) *cobra.Command {
 		if err := s.Print(ui.View{Object: raw, Table: healthTable(s, v), Note: healthNote(v)}); err != nil {
 			return err
 		}
+		sayWork(s, name)
 		if len(v.Held) > 0 {
 			return fault.New(fault.Differs, "ring-held", "%d nodes of %s must not be changed now", len(v.Held), cli.Short(name)).
 				Do("the reasons are listed above; `csm cluster health %s --ask` checks again", cli.Short(name))

@@ -72,10 +72,11 @@ func verdictStyle(c api.ClusterSummary) ui.Style {
 	return map[string]ui.Style{"ok": ui.Good, "warn": ui.Warn, "bad": ui.Bad}[verdictOf(c).Tone]
 }
 
-// VerdictLines has one sentence for each cluster that needs attention.
+// VerdictLines has one sentence for each cluster that needs attention, or that CSM is changing.
 func VerdictLines(all []api.ClusterSummary) (text string) {
 	for _, c := range all {
-		if verdictOf(c).Tone == "bad" || verdictOf(c).Tone == "warn" {
+		needsAttention := verdictOf(c).Tone == "bad" || verdictOf(c).Tone == "warn"
+		if needsAttention || verdictOf(c).State == "changing" {
 			text += ui.OneLine(verdictOf(c).Text) + "\n"
 		}
 		if hidesWeakness(c) {
@@ -87,6 +88,19 @@ func VerdictLines(all []api.ClusterSummary) (text string) {
 		text += "`csm doctor` says what to do.\n"
 	}
 	return text
+}
+
+// sayWork gives a person the verdict on a cluster that CSM is changing, because a run can be why a node is down or held.
+func sayWork(s *cli.Session, cluster string) {
+	if s.Machine() {
+		return
+	}
+
+	for _, c := range ReadSummaries(s.Cmd.Context(), s, cluster) {
+		if len(c.Work) > 0 && c.Verdict != nil {
+			s.Say("%s. %s", c.Verdict.Title, ui.OneLine(c.Verdict.Text))
+		}
+	}
 }
 
 func describeSafety(v *api.SafetyVerdict) string {

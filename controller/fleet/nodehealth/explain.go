@@ -20,6 +20,10 @@ type Turn struct {
 
 // Explain says in one sentence what the node waits for, or that it is up to date. conditions is the result of Conditions.
 func (n Node) Explain(conditions []health.Condition, turn Turn, now time.Time) string {
+	if n.Restarting {
+		return "Cassandra restarts as planned"
+	}
+
 	stores, stop := n.storeProblems(), n.explainStop()
 	answer := cmp.Or(
 		messageOf(conditions, RemovalProposed),

@@ -17,9 +17,12 @@ type Finding struct {
 }
 
 // defineFinding declares an error that agents report. It pages only if it blocks a renewal that is overdue.
-func defineFinding(code, doc string) *health.Kind {
+func defineFinding(code, doc string) *health.Kind { return defineFindingDuring(0, code, doc) }
+
+// defineFindingDuring is defineFinding for one that a step of a run causes on purpose.
+func defineFindingDuring(step health.Step, code, doc string) *health.Kind {
 	return health.Define(health.Kind{Type: code, Scope: health.Node, Severity: health.Warning, Worst: health.Error,
-		Check: health.CheckAgents, Doc: doc})
+		Check: health.CheckAgents, During: step, Doc: doc})
 }
 
 var restartFails = defineFinding("restart-fails", "Cassandra could not load a store at its next start.")
@@ -30,18 +33,20 @@ var addressChanges = health.Define(health.Kind{Type: "address-changes", Scope: h
 // The results of the agent's self-checks.
 var (
 	ownPortUnreachable = health.Define(health.Kind{Type: "own-port-unreachable", Scope: health.Node, Severity: health.Error,
-		Check: health.CheckCassandra, Doc: "Cassandra no longer reaches its own internode port, so repairs and TRUNCATE fail."})
+		Check: health.CheckCassandra, During: health.NodeRestart,
+		Doc: "Cassandra no longer reaches its own internode port, so repairs and TRUNCATE fail."})
 	datacenterUnreachable = health.Define(health.Kind{Type: "datacenter-unreachable", Scope: health.Node, Severity: health.Warning,
-		Advice: true, Check: health.CheckCassandra, Doc: "Cassandra no longer reaches any other node of a data centre."})
+		Advice: true, Check: health.CheckCassandra, During: health.Interruption,
+		Doc: "Cassandra no longer reaches any other node of a data centre."})
 	_ = health.Define(health.Kind{Type: "name-not-certified", Scope: health.Node, Severity: health.Error,
 		Check: health.CheckCassandra, Causes: []*health.Kind{ownPortUnreachable, datacenterUnreachable},
 		Doc: "Cassandra verifies a host name that the certificate there lacks."})
 	_ = health.Define(health.Kind{Type: "queries-fail", Scope: health.Node, Severity: health.Error,
-		Check: health.CheckCassandra, Doc: "Cassandra runs, but no longer answers the agent's login or its query."})
+		Check: health.CheckCassandra, During: health.NodeRestart, Doc: "Cassandra runs, but no longer answers the agent's login or its query."})
 	_ = health.Define(health.Kind{Type: "agent-login-lost", Scope: health.Node, Severity: health.Warning, Advice: true,
 		Check: health.CheckCassandra, Doc: "Cassandra no longer accepts the agent's password."})
 	_ = health.Define(health.Kind{Type: "schema-differs", Scope: health.Node, Severity: health.Warning, Advice: true,
-		Check: health.CheckCassandra, Doc: "Cassandra no longer has the same schema as most other members."})
+		Check: health.CheckCassandra, During: health.NodeRestart, Doc: "Cassandra no longer has the same schema as most other members."})
 )
 
 // What follows when an operator gives a node another folder or address.
@@ -80,7 +85,7 @@ var (
 	_ = defineFinding("not-understood", "The agent cannot read cassandra.yaml, or one of its values.")
 	_ = defineFinding("old-protocol", "A port accepts a protocol older than TLS 1.2.")
 	_ = defineFinding("one-file", "The keystore and the truststore are the same file.")
-	_ = defineFinding("optional", "A port accepts plaintext beside TLS.")
+	_ = defineFindingDuring(health.SettingsChange, "optional", "A port accepts plaintext beside TLS.")
 	_ = defineFinding("other-product", "The node does not run Apache Cassandra.")
 	_ = defineFinding("outbound-keystore", "Outgoing links use a separate keystore, which cannot be probed.")
 	_ = defineFinding("outside-roots", "A store is outside the folders that the agent may write.")

@@ -25,14 +25,14 @@ const MaxAgentAbsence = 40 * time.Second
 
 var (
 	agentAway = health.Define(health.Kind{Type: "agent-away", Scope: health.Node, Severity: health.Warning,
-		Worst: health.Error, Check: health.CheckAgents, Runbook: "agent-not-heard", StopsRenewal: true,
+		Worst: health.Error, Check: health.CheckAgents, Runbook: "agent-not-heard", StopsRenewal: true, During: health.NodeRestart,
 		Causes: []*health.Kind{health.LeafExpires}, Doc: "No controller has heard the agent for 40 seconds."})
 	// CassandraStopped is the cause of the kinds that need Cassandra.
 	CassandraStopped = health.Define(health.Kind{Type: "cassandra-stopped", Scope: health.Node,
-		Severity: health.Warning, Check: health.CheckCassandra, Advice: true, Outage: true,
+		Severity: health.Warning, Check: health.CheckCassandra, Advice: true, Outage: true, During: health.NodeRestart,
 		Doc: "Cassandra has run on the node, and none of its ports listens now."})
 	cassandraStarting = health.Define(health.Kind{Type: "cassandra-starting", Scope: health.Node,
-		Severity: health.Info, Check: health.CheckCassandra,
+		Severity: health.Info, Check: health.CheckCassandra, During: health.NodeRestart,
 		Doc: "Cassandra runs, but not all its ports listen: it is starting, joining, draining or leaving."})
 )
 

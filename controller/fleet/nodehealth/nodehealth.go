@@ -23,6 +23,8 @@ type Node struct {
 	Agent                    Agent
 	// Running is the agent's last report of Cassandra.
 	Running bool
+	// Restarting means that a run is restarting Cassandra.
+	Restarting bool
 	// PortsKnown means that the agent has read cassandra.yaml. HasHostID means that Cassandra has been a member of the ring.
 	PortsKnown, HasHostID bool
 	Findings              []Finding

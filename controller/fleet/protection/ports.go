@@ -26,7 +26,7 @@ var (
 	portWouldOpen = health.Define(health.Kind{Type: "port-would-open", Scope: health.Node, Severity: health.Error, Advice: true, Urgent: true,
 		Check: health.CheckSafety, Doc: "In a secured cluster, a JVM option would give control without a login from the next start on."})
 	portUnexamined = health.Define(health.Kind{Type: "port-unexamined", Scope: health.Node, Severity: health.Info, Worst: health.Warning,
-		Advice: true, Check: health.CheckSafety, Doc: "Other hosts can reach a port that the agent has not examined."})
+		Advice: true, Check: health.CheckSafety, During: health.NodeRestart, Doc: "Other hosts can reach a port that the agent has not examined."})
 )
 
 // ClusterPort is a port that has the same state on some nodes.

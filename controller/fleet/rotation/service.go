@@ -334,7 +334,7 @@ func (r *Rotations) Unfinished(ctx context.Context, selected func(trustDomain st
 				return nil, err
 			}
 			brief := toRotation(x)
-			brief.State = detailed.State
+			brief.State, brief.Reasons = detailed.State, detailed.Reasons
 			out = append(out, brief)
 		}
 		return out, err

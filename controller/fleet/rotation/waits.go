@@ -103,6 +103,15 @@ func (r Rotation) Title() string {
 	return "rotation"
 }
 
+// DescribeStep names the phase and, between two phases, the first gate that is closed.
+func (r Rotation) DescribeStep() string {
+	text := "phase " + string(r.Phase)
+	if r.State == "running" || len(r.Reasons) == 0 {
+		return text
+	}
+	return text + "; " + strings.TrimSpace(r.Reasons[0].Node+" "+r.Reasons[0].Message)
+}
+
 // wait returns the rotation's condition, if only a person can end its wait. waves is zero if the phase has none.
 func (r Rotation) wait(waves rollout.Rollout, now time.Time) (health.Condition, bool) {
 	const resume = "csm rotation resume --reason ..."

@@ -1012,7 +1012,7 @@ type ClusterSummary struct {
 
 type ClusterVerdict struct {
 	Cause *DoctorFinding `json:"cause,omitzero"` // the finding whose remedy comes first; only if the request names the cluster
-	State string         `json:"state"`          // the first that applies (known values: released, empty, stopped, reopened, open, critical, at-risk, frozen, waiting, attention, unknown, secured, sound)
+	State string         `json:"state"`          // the first that applies (known values: released, empty, stopped, reopened, open, critical, at-risk, frozen, waiting, attention, changing, unknown, secured, sound)
 	Text  string         `json:"text"`
 	Title string         `json:"title"`
 	Tone  string         `json:"tone"` // (known values: bad, warn, idle, ok)

@@ -28,6 +28,8 @@ type Condition struct {
 	Since    time.Time      `json:"since,omitzero"`
 	// Affected is how many things the message counts, if it counts any. An alert is sent again when it grows.
 	Affected int `json:"-"`
+	// During holds the steps of a run that explain it. It defaults to those of its kind.
+	During Step `json:"-"`
 }
 
 // Kind returns the declaration of the condition's type.

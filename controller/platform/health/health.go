@@ -19,6 +19,8 @@ import (
 type Observation struct {
 	// Nodes holds the conditions of nodes, and Conditions all others.
 	Conditions, Nodes []Condition
+	// Planned holds those that a run explains. They raise no alert, and do not resolve one from before the run.
+	Planned []Condition
 	// Unanswered names the controllers whose own conditions are unknown.
 	Unanswered []string
 }

@@ -35,6 +35,8 @@ type Kind struct {
 	StopsRenewal bool
 	// NeedsCassandra means that it follows from a cluster in which every node is stopped.
 	NeedsCassandra bool
+	// During holds the steps of a run that cause it on purpose. It is no problem while they last. See Steps.
+	During Step
 	// OfRecords means that it concerns the ledger or the archive, so the review after a restore lists it.
 	OfRecords bool
 
@@ -160,5 +162,6 @@ func (k *Kind) HasOwnAlerts() bool { return k.Alerting == ByThreshold || k.Alert
 
 // On returns a condition of this kind on the resource with that full name.
 func (k *Kind) On(name, format string, args ...any) Condition {
-	return Condition{Type: k.Type, Severity: k.Severity, Advice: k.Advice, Resource: name, Message: fmt.Sprintf(format, args...)}
+	return Condition{Type: k.Type, Severity: k.Severity, Advice: k.Advice, During: k.During, Resource: name,
+		Message: fmt.Sprintf(format, args...)}
 }

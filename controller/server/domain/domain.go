@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/residency/sealing"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
@@ -156,6 +157,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 	d.Rules = rules.New(store, log, clock, issuance.Bases)
 	d.Fleet = fleet.New(store, log, clock, d.anchors)
 	d.Fleet.Revocations(lookup.IsRevoked)
+	d.Fleet.FollowRuns(migration.ReadSteps)
 	d.Issuance = issuance.New(d.Authorities, log, clock, rand.Reader,
 		issuance.Options{HourlyCap: cfg.Limits.CertificatesPerHour,
 			Observe: d.Metrics.ObserveIssue, Turns: d.Turns,

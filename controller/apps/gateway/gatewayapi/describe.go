@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -106,7 +107,7 @@ func judge(g Gateway) (state, problem, remedy string) {
 			fmt.Sprintf("the certificates of %d of %d nodes lack the name %s, so drivers refuse these nodes", unnamed, routed, g.Host),
 			fmt.Sprintf("renew them: `csm rollout plan -c %s`", resource.Segment(g.Name, "clusters"))
 	case running == 0:
-		return stateNoNodes, "no node of the local data centre runs", "start Cassandra"
+		return stateNoNodes, proxy.ErrNoNodeRuns.Error(), "start Cassandra"
 	}
 	return stateReady, "", ""
 }

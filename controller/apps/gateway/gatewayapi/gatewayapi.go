@@ -106,11 +106,20 @@ var gatewayNotReady = health.Define(health.Kind{Type: "gateway-not-ready", Scope
 func (s *service) hostedConditions(ctx context.Context) (found []health.Condition, err error) {
 	for _, p := range s.proxies {
 		if err := p.Ready(); err != nil && !s.awaitsTakeOver(ctx, p.Name) {
-			found = append(found, gatewayNotReady.On(p.Name, "controller %s cannot serve the gateway: %v", s.Controller, err).
+			found = append(found, notReady(p.Name, "controller "+s.Controller+" cannot serve the gateway", err.Error()).
 				Fix("see {} and the controller's log", "csm gateway get "+p.Name))
 		}
 	}
 	return found, nil
+}
+
+// notReady lets a restart explain only the lack of a running node.
+func notReady(name, what, problem string) health.Condition {
+	c := gatewayNotReady.On(name, "%s: %s", what, problem)
+	if problem == proxy.ErrNoNodeRuns.Error() {
+		c.During = health.Interruption
+	}
+	return c
 }
 
 // diagnose reports the gateways whose clients would be refused by some node's certificate, or find no node.
@@ -125,7 +134,7 @@ func (s *service) diagnose(ctx context.Context) (found []health.Condition, err e
 			return found, err
 		}
 		if v.State != stateReady && !s.awaitsTakeOver(ctx, g.Name) {
-			found = append(found, gatewayNotReady.On(g.Name, "the gateway is not ready: %s", v.Problem).Do(v.Remedy))
+			found = append(found, notReady(g.Name, "the gateway is not ready", v.Problem).Do(v.Remedy))
 		}
 	}
 	return found, nil

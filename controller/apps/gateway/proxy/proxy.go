@@ -100,6 +100,9 @@ func (p *Proxy) Follow(ctx context.Context) error {
 	return nil
 }
 
+// ErrNoNodeRuns means that the gateway is sound, and lacks only a running Cassandra.
+var ErrNoNodeRuns = errors.New("no node of the local data centre runs")
+
 // Ready returns what keeps the gateway from serving a new driver, or nil.
 func (p *Proxy) Ready() error {
 	r, c := p.routes.Load(), p.certificate.Load()
@@ -109,7 +112,7 @@ func (p *Proxy) Ready() error {
 	case len(r.contactPoints) == 0:
 		return errors.New("no node of the local data centre has a route")
 	case !r.contactPoints[0].Running:
-		return errors.New("no node of the local data centre runs")
+		return ErrNoNodeRuns
 	case r.contactPoints[0].LacksName:
 		return errors.New("the nodes' certificates lack the name " + r.Host + " until a rollout; `csm gateway get` names the command")
 	case c == nil || p.Clock.Now().After(c.Leaf.NotAfter):

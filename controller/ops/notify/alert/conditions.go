@@ -180,6 +180,7 @@ func describe(c health.Condition) string {
 func compareConditions(seen health.Observation, open []Alert) (out []comparison) {
 	groups := groupConditions(seen)
 	_, incomplete := groups[nameOf(health.CheckFailed, "system")]
+	planned := plannedAlerts(seen)
 	for _, a := range open {
 		c := resolution(a, a.Summary)
 		if g, lasts := groups[a.Name]; lasts {
@@ -188,6 +189,9 @@ func compareConditions(seen health.Observation, open []Alert) (out []comparison)
 		}
 		improves := c.differs() && len(c.news) == 0
 		unknown := incomplete && a.Type != health.CheckFailed || slices.Contains(seen.Unanswered, observerOf(a))
+		if improves && planned[a.Name] {
+			continue
+		}
 		if !isExpiry(a.Type) && !(improves && unknown) {
 			out = append(out, c)
 		}
@@ -196,6 +200,21 @@ func compareConditions(seen health.Observation, open []Alert) (out []comparison)
 		out = append(out, groups[name].compare(name, Alert{}))
 	}
 	return out
+}
+
+// plannedAlerts returns the names of the alerts whose conditions last, although a run explains them now. It leaves out the
+// restart of a node, which would keep the alert about another node open for a whole pass.
+func plannedAlerts(seen health.Observation) map[string]bool {
+	names := map[string]bool{}
+	for _, c := range seen.Planned {
+		if c.During == health.NodeRestart {
+			continue
+		}
+
+		about, _, _ := strings.Cut(c.Resource, "/nodes/")
+		names[nameOf(c.Type, about)] = true
+	}
+	return names
 }
 
 // observerOf returns the only controller that can see the end of an alert, or "" if the leader can.

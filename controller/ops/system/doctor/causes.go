@@ -18,6 +18,18 @@ const plaintextCQL = "cql-plaintext"
 // curedBySecuring are the types that describe, each from its own side, a node that runs without its protections.
 var curedBySecuring = []string{"internode-plaintext", plaintextCQL, "settings-weakened"}
 
+// notSecuredYet are the types that a cluster has before its securing has ended.
+var notSecuredYet = []string{UnsafeCluster.Type, "internode-plaintext", "internode-partly", plaintextCQL, "port-open"}
+
+// IsNotSecuredYet reports whether a finding only says that a cluster is still open.
+func IsNotSecuredYet(x Finding) bool {
+	return slices.Contains(notSecuredYet, x.Type) || x.CausedBy == UnsafeCluster.Type
+}
+
+func isSecureCommand(c *health.RemedyCommand) bool {
+	return c != nil && strings.HasPrefix(c.Line, "csm cluster secure ")
+}
+
 const accessCannotEnd = "access-cannot-end"
 
 // needAccessControl are the problems of database roles that arise while a node checks no logins or permissions.
@@ -28,7 +40,7 @@ func foldOpenNodes(findings []Finding) {
 	type key struct{ resource, kind string }
 	secures, lacksTLS := map[key]bool{}, map[string]bool{}
 	for _, x := range findings {
-		if x.Command != nil && strings.HasPrefix(x.Command.Line, "csm cluster secure ") && x.CausedBy == "" {
+		if isSecureCommand(x.Command) && x.CausedBy == "" {
 			secures[key{x.Resource, x.Type}] = true
 		}
 	}

@@ -11,6 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+// WorkInProgress says what a run that needs no person is doing.
+var WorkInProgress = health.Define(health.Kind{Type: "work-in-progress", Scope: health.Cluster, Severity: health.Info,
+	Check: health.CheckAgents, Alerting: health.Never, Doc: "CSM is securing, restarting or rotating a cluster, and needs no person."})
+
 // findingOf takes all but the subject from a condition and its kind.
 func findingOf(c health.Condition, subject string) Finding {
 	k := c.Kind()

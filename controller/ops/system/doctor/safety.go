@@ -48,6 +48,14 @@ func JudgeSafety(cluster string, v safety.Verdict, worst *safety.Rule, ofNodes [
 	return []health.Condition{c.Fix("run {}", worst.Examine.Command+" "+resource.Last(cluster))}
 }
 
+// WhileSecuring rewords a remedy that would ask for the run which is already under way.
+func WhileSecuring(c health.Condition) health.Condition {
+	if !isSecureCommand(c.Command) {
+		return c
+	}
+	return c.Fix("let the securing finish; {} follows it", c.Command.Line)
+}
+
 func explainUnknown(c health.Condition, v safety.Verdict) health.Condition {
 	id := resource.Last(c.Resource)
 	if slices.Equal(v.Unknown, []string{safety.DefaultPasswordTopic}) {

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/internal/safety"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -48,14 +49,6 @@ type ClusterSummary struct {
 	Protections []protection.Protection `json:"protections,omitempty" doc:"only if the request names the cluster"`
 }
 
-// ClusterWork is an unfinished process.
-type ClusterWork struct {
-	Name       string    `json:"name"`
-	Title      string    `json:"title" example:"take-over"`
-	State      string    `json:"state" example:"waiting"`
-	CreateTime time.Time `json:"createTime"`
-}
-
 // Facts are what the summary of one cluster rests on.
 type Facts struct {
 	Cluster fleet.Cluster
@@ -63,6 +56,8 @@ type Facts struct {
 	// Members is the size of the ring as agents report it, which includes members without an agent.
 	Members int
 	Work    []ClusterWork
+	// Steps holds what that work is doing on purpose.
+	Steps health.Steps
 	// Findings may also hold those of other resources.
 	Findings []doctor.Finding
 	// Current is false if the facts may be old or incomplete, such as without a quorum.

@@ -78,6 +78,15 @@ func TestVerdict(t *testing.T) {
 			f.Work = []ClusterWork{{Name: "tenants/a/trustDomains/prod/rotations/r1"}}
 			f.Findings = []doctor.Finding{{Resource: prod, Severity: doctor.Warning, WaitsFor: "rotation:resume"}}
 		}, "waiting", "warn"},
+		"a rotation that a person must finish": {func(f *Facts) {
+			f.Work = []ClusterWork{{Name: "tenants/a/trustDomains/prod/rotations/r1"}}
+			f.Findings = []doctor.Finding{{Resource: prod, Severity: doctor.Info, WaitsFor: "rotation:retire"}}
+		}, "waiting", "warn"},
+		"a rotation":                   {func(f *Facts) { f.Work = []ClusterWork{{Activity: Rotating}} }, "changing", "idle"},
+		"a rotation, by an old report": {func(f *Facts) { f.Work, f.Current = []ClusterWork{{Activity: Rotating}}, false }, "unknown", "idle"},
+		"a rotation of an open cluster": {func(f *Facts) {
+			f.Work, f.HasDefaultPassword, f.Nodes[0].Safety = []ClusterWork{{Activity: Rotating}}, true, safety.Node{}
+		}, "open", "bad"},
 		"a warning":            {report("held", doctor.Warning), "attention", "warn"},
 		"the default password": {func(f *Facts) { f.HasDefaultPassword, f.Nodes[0].Safety = true, safety.Node{} }, "open", "bad"},
 	} {

@@ -14,7 +14,7 @@ import (
 
 // ClusterVerdict is the first thing that every view says about a cluster.
 type ClusterVerdict struct {
-	State string `json:"state" enum:"released,empty,stopped,reopened,open,critical,at-risk,frozen,waiting,attention,unknown,secured,sound" doc:"the first that applies"`
+	State string `json:"state" enum:"released,empty,stopped,reopened,open,critical,at-risk,frozen,waiting,attention,changing,unknown,secured,sound" doc:"the first that applies"`
 	Title string `json:"title" example:"Open to anyone"`
 	Text  string `json:"text" example:"prod is not safe: anyone who can reach it can read and change all its data."`
 	Tone  string `json:"tone" enum:"bad,warn,idle,ok"`
@@ -24,9 +24,14 @@ type ClusterVerdict struct {
 
 // verdict needs the status. It says "secured" only while all nodes are observed, and CSM keeps their protections.
 func (s ClusterSummary) verdict(f Facts) ClusterVerdict {
-	id := resource.Last(s.Cluster)
+	id, isBeingSecured := resource.Last(s.Cluster), f.Current && f.IsBeingSecured()
+	if isBeingSecured { // the run answers these, and they would hide what it needs
+		s.Findings = slices.DeleteFunc(slices.Clone(s.Findings), doctor.IsNotSecuredYet)
+	}
+
+	critical := s.findCause(doctor.Critical)
 	say := func(state, title, tone, text string, cause *doctor.Finding) ClusterVerdict {
-		if s.Status == "critical" {
+		if critical != nil {
 			tone = "bad"
 		}
 		return ClusterVerdict{State: state, Title: title, Text: text, Tone: tone, Cause: cause}
@@ -40,33 +45,37 @@ func (s ClusterSummary) verdict(f Facts) ClusterVerdict {
 	}
 
 	unsafe, stopped := s.findType(doctor.UnsafeCluster.Type), s.findType(nodehealth.CassandraStopped.Type)
-	reopening, critical := s.findType(doctor.Reopenings...), s.findCause(doctor.Critical)
-	problem := s.findCause(doctor.Warning)
+	reopening, problem, wait := s.findType(doctor.Reopenings...), s.findCause(doctor.Warning), s.find(s.isWaitOfWork)
+	down, unreachable := f.countUnplanned(nodehealth.Stopped), f.countUnplanned(nodehealth.Unreachable)
 
 	switch {
-	case f.Current && s.NotRunning[nodehealth.Stopped] == s.Nodes:
+	case f.Current && down == s.Nodes:
 		return say("stopped", "Stopped", "warn", "Cassandra is not running on any node of "+id+".", stopped)
 	case reopening != nil:
 		return say("reopened", "Reopened", "bad", s.describeReopening(*reopening), reopening)
-	case s.Safety.Level == safety.NotSafe:
+	case s.Safety.Level == safety.NotSafe && !isBeingSecured:
 		return say("open", "Open to anyone", "bad", s.Safety.Text, unsafe)
 	case critical != nil:
 		return say("critical", "Needs action", "bad", describe(*critical), critical)
-	case s.Safety.Level == safety.AtRisk:
+	case s.Safety.Level == safety.AtRisk && !isBeingSecured:
 		return say("at-risk", "At risk", "warn", s.Safety.Text, unsafe)
 	case f.Cluster.Frozen != nil:
 		return say("frozen", "Frozen", "warn", "No certificate of "+id+" changes until the freeze ends.", nil)
 	case stopped != nil:
-		text := fmt.Sprintf("Cassandra is stopped on %d of %d nodes of %s.", s.NotRunning[nodehealth.Stopped], s.Nodes, id)
+		text := fmt.Sprintf("Cassandra is stopped on %d of %d nodes of %s.", down, s.Nodes, id)
 		return say("attention", "Partly stopped", "warn", text, stopped)
 	case problem != nil && s.isWaitOfWork(*problem):
-		return say("waiting", "Waits for a person", "warn", "The "+s.Work[0].Title+" of "+id+" cannot go on by itself.", problem)
+		return say("waiting", "Waits for a person", "warn", describe(*problem), problem)
 	case problem != nil:
 		return say("attention", "Needs a look", "warn", describe(*problem), problem)
-	case s.NotRunning[nodehealth.Unreachable] > 0:
-		text := fmt.Sprintf("CSM has no current report from %d of %d nodes of %s. Check that their agents run.",
-			s.NotRunning[nodehealth.Unreachable], s.Nodes, id)
+	case wait != nil:
+		return say("waiting", "Waits for a person", "warn", describe(*wait), wait)
+	case unreachable > 0:
+		text := fmt.Sprintf("CSM has no current report from %d of %d nodes of %s. Check that their agents run.", unreachable, s.Nodes, id)
 		return say("unknown", "Unknown", "idle", text, nil)
+	case f.Current && len(s.Work) > 0:
+		w := s.Work[len(s.Work)-1] // a migration comes last, and affects clients most
+		return say("changing", w.Activity.title, "idle", w.Describe(s.Cluster)+".", nil)
 	case s.Safety.Level != safety.NoSeriousProblem:
 		text := s.Safety.Text + " Unknown: " + strings.Join(s.Safety.Unknown, ", ") + "."
 		return say("unknown", "Unknown", "idle", text, s.findType(doctor.SafetyUnknown.Type))
@@ -78,8 +87,7 @@ func (s ClusterSummary) verdict(f Facts) ClusterVerdict {
 
 // isWaitOfWork reports whether the work in progress, which explains its own waits, is what a finding is about.
 func (s ClusterSummary) isWaitOfWork(x doctor.Finding) bool {
-	kind, _, _ := strings.Cut(x.WaitsFor, ":")
-	return len(s.Work) > 0 && kind != "" && resource.Segment(s.Work[0].Name, kind+"s") != ""
+	return slices.ContainsFunc(s.Work, func(w ClusterWork) bool { return w.IsResumedBy(x.WaitsFor) })
 }
 
 func describe(x doctor.Finding) string {

@@ -49,7 +49,14 @@ func (d Deps) Observe(ctx context.Context) (o health.Observation, err error) {
 		return o, err
 	}
 	frozen, err := d.freezeConditions(ctx, o.Nodes)
+	if err != nil {
+		return o, err
+	}
 	o.Conditions = append(o.Conditions, frozen...)
+
+	steps, err := d.Fleet.Steps(ctx)
+	o.Planned = slices.DeleteFunc(slices.Concat(o.Conditions, o.Nodes), func(c health.Condition) bool { return !steps.Explains(c) })
+	o.Conditions, o.Nodes = steps.Unexplained(o.Conditions), steps.Unexplained(o.Nodes)
 	return o, err
 }
 

@@ -89,6 +89,8 @@ type Status struct {
 	// control is the source of Controllers and Problems.
 	control consensus.Status
 	isTrial bool
+	// steps are those whose effects Conditions leaves out.
+	steps health.Steps
 }
 
 // Verification compares the state of all controllers at one index.

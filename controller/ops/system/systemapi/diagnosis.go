@@ -79,29 +79,29 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Di
 		return nil, err
 	}
 	rest.RequestOf(ctx).Leave() // other controllers may be slow to answer
-	var nodes []wire.Node
-	if !in.SkipNodes {
-		if nodes, err = s.visibleNodes(ctx, resource.Cluster(in.Tenant, cmp.Or(in.Cluster, "-")), reach, limits); err != nil {
-			return nil, err
-		}
-	}
 	status, err := s.status(ctx)
 	if err != nil {
 		return nil, err
 	}
+	var nodes []wire.Node
+	if !in.SkipNodes {
+		if nodes, err = s.visibleNodes(ctx, resource.Cluster(in.Tenant, cmp.Or(in.Cluster, "-")), reach, limits, status.steps); err != nil {
+			return nil, err
+		}
+	}
 	diagnosed, _ := s.slowConditions(ctx, status.control.Members, status.Conditions)
 	outdated := !status.Quorum || staleness.IsOld(status.control.Age)
 	current := !outdated && !in.SkipNodes && !anyCheckFailed(slices.Concat(diagnosed, status.Conditions))
-	diagnosed = slices.DeleteFunc(diagnosed, func(c health.Condition) bool { return !reach.Covers(c.Resource) || !in.asksFor(c) })
+	diagnosed = slices.DeleteFunc(status.steps.Unexplained(diagnosed), func(c health.Condition) bool { return !reach.Covers(c.Resource) || !in.asksFor(c) })
 
 	var clusters []summary.Facts
 	if in.Summary || !in.SkipNodes {
-		if clusters, err = s.clusterFacts(ctx, in, reach, current); err != nil {
+		if clusters, err = s.clusterFacts(ctx, in, reach, current, status.steps); err != nil {
 			return nil, err
 		}
 	}
 	if !in.SkipNodes {
-		diagnosed = append(diagnosed, safetyConditions(clusters)...)
+		diagnosed = slices.Concat(diagnosed, safetyConditions(clusters), workConditions(clusters, diagnosed))
 	}
 
 	visible, now := status.within(reach), s.Clock.Now()
@@ -123,7 +123,9 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Di
 	return &rest.Body[Diagnosis]{Body: d}, nil
 }
 
-func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach, limits doctor.Limits) ([]wire.Node, error) {
+func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach, limits doctor.Limits, steps health.Steps) (
+	[]wire.Node, error,
+) {
 	tenant, all := resource.Segment(cluster, "tenants"), resource.Last(cluster) == "-"
 	if !all && s.Exists != nil {
 		if !reach.Covers(cluster) { // refuse first, so that the answer does not reveal whether the cluster exists
@@ -151,6 +153,7 @@ func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach
 	why, err := s.Fleet.Explain(ctx, expiring)
 	out := make([]wire.Node, len(nodes))
 	for i, n := range nodes {
+		n.Conditions = steps.Unexplained(n.Conditions)
 		out[i] = nodeFacts(n, why[n.Name])
 	}
 	return out, err

@@ -18,7 +18,9 @@ import (
 )
 
 // clusterFacts reads the clusters that the request asks for and the caller may see.
-func (s *api) clusterFacts(ctx context.Context, in *diagnosisRequest, reach rest.Reach, current bool) (all []summary.Facts, _ error) {
+func (s *api) clusterFacts(ctx context.Context, in *diagnosisRequest, reach rest.Reach, current bool, steps health.Steps) (
+	all []summary.Facts, _ error,
+) {
 	clusters, err := s.selectedClusters(ctx, in)
 	if err != nil {
 		return nil, fmt.Errorf("list clusters: %w", err)
@@ -30,6 +32,10 @@ func (s *api) clusterFacts(ctx context.Context, in *diagnosisRequest, reach rest
 	withDefaultPassword, err := compliance.ResourcesFailing(ctx, s.Env.Store, safety.DefaultPassword)
 	if err != nil {
 		return nil, fmt.Errorf("read the findings about default passwords: %w", err)
+	}
+	work, err := s.workByCluster(ctx)
+	if err != nil {
+		return nil, err
 	}
 
 	nodes := map[string][]fleet.Outline{}
@@ -58,7 +64,7 @@ func (s *api) clusterFacts(ctx context.Context, in *diagnosisRequest, reach rest
 		}
 
 		all = append(all, summary.Facts{Cluster: c, Nodes: nodes[c.Name], Members: len(ring.Members), Current: current,
-			HasDefaultPassword: slices.Contains(withDefaultPassword, c.Name), Declared: declared})
+			HasDefaultPassword: slices.Contains(withDefaultPassword, c.Name), Declared: declared, Work: work[c.Name], Steps: steps})
 	}
 	return all, nil
 }
@@ -76,7 +82,12 @@ func safetyConditions(clusters []summary.Facts) (out []health.Condition) {
 		for _, n := range f.Nodes {
 			ofNodes = append(ofNodes, n.Conditions...)
 		}
-		out = append(out, doctor.JudgeSafety(f.Cluster.Name, *verdict, worst, ofNodes)...)
+		for _, c := range doctor.JudgeSafety(f.Cluster.Name, *verdict, worst, ofNodes) {
+			if f.IsBeingSecured() {
+				c = doctor.WhileSecuring(c)
+			}
+			out = append(out, c)
+		}
 	}
 	return out
 }

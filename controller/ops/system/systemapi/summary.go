@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
@@ -31,13 +30,8 @@ type Diagnosis struct {
 func (s *api) summarise(ctx context.Context, in *diagnosisRequest, clusters []summary.Facts, d *Diagnosis) error {
 	d.Waits = distinctWaits(d.Findings)
 
-	work, err := s.workByCluster(ctx)
-	if err != nil {
-		return err
-	}
-
 	for _, f := range clusters {
-		f.Work, f.Findings = work[f.Cluster.Name], d.Findings
+		f.Findings = d.Findings
 		sum := summary.Of(f)
 		if resource.Last(f.Cluster.Name) != in.Cluster {
 			sum.Findings, sum.Verdict.Cause = nil, nil
@@ -112,36 +106,4 @@ func (s *api) selectedClusters(ctx context.Context, in *diagnosisRequest) (all [
 			return all, nil
 		}
 	}
-}
-
-func (s *api) workByCluster(ctx context.Context) (map[string][]summary.ClusterWork, error) {
-	work := map[string][]summary.ClusterWork{}
-	add := func(cluster, name, title, state string, created time.Time) {
-		work[cluster] = append(work[cluster], summary.ClusterWork{Name: name, Title: title, State: state, CreateTime: created})
-	}
-
-	rotations, err := s.Rotations.Unfinished(ctx, func(string) bool { return true })
-	if err != nil {
-		return nil, fmt.Errorf("list rotations: %w", err)
-	}
-	for _, r := range rotations {
-		add(r.Cluster, r.Name, r.Title(), r.State, r.CreateTime)
-	}
-
-	rollouts, err := s.Rollouts.Unfinished(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("list rollouts: %w", err)
-	}
-	for _, r := range rollouts {
-		add(r.Spec.Cluster, r.Name, "rollout", r.State, r.CreateTime)
-	}
-
-	migrations, err := s.Migrations.Live(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("list migrations: %w", err)
-	}
-	for _, m := range migrations {
-		add(m.Cluster, m.Name, m.Title(), m.State, m.CreateTime)
-	}
-	return work, nil
 }

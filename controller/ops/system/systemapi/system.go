@@ -116,7 +116,10 @@ func (s *api) status(ctx context.Context) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
-	out.Conditions, out.Nodes = append([]health.Condition{}, conditions...), append([]fleet.Trouble{}, nodes...)
+	if out.steps, err = s.Fleet.Steps(ctx); err != nil {
+		return Status{}, err
+	}
+	out.Conditions, out.Nodes = append([]health.Condition{}, out.steps.Unexplained(conditions)...), append([]fleet.Trouble{}, nodes...)
 	for _, m := range st.Members {
 		out.Controllers = append(out.Controllers, controllerOf(m))
 	}

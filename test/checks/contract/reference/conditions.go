@@ -48,6 +48,7 @@ func describeKind(k *health.Kind) string {
 	}
 
 	add(k.Advice, "Advice.")
+	add(k.During != 0, "CSM leaves it out while a run causes it on purpose.")
 	add(k.StopsRenewal, "It is an error once a renewal is overdue.")
 	add(k.WaitsFor != "", "It waits for a person with the permission `"+k.WaitsFor+"`.")
 	add(k.AlertType != k.Type, "Its alert has the type `"+k.AlertType+"`.")
