@@ -51,6 +51,8 @@ func joinCommand() *cobra.Command {
 	f.BoolVar(&start, "start", false, "start the agent: its systemd service if there is one, else in the foreground")
 	f.BoolVar(&dryRun, "dry-run", false, "only say whether the command would change anything")
 	c.Flags().AddFlagSet(f)
+	_ = c.RegisterFlagCompletionFunc("allow", cobra.FixedCompletions(
+		[]string{setup.AllowEdit, setup.AllowRepair, setup.AllowRestart, setup.AllowNone}, cobra.ShellCompDirectiveNoFileComp))
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		withFlags := false
 		f.VisitAll(func(x *pflag.Flag) { withFlags = withFlags || x.Changed })

@@ -1,8 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"context"
+	"io"
 	"os"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -87,7 +90,8 @@ func (r *initRequest) guideInForeground(cmd *cobra.Command, cfg settings.Config)
 
 	g := cli.Of(cmd)
 	hostsetup.MakeBackupFolder(g, options(cmd).Path, cfg)
-	log, err := quiet(cfg.Log).Logger(g.Err) // the log would bury the questions
+	out := &setupLog{out: g.Err}
+	log, err := quiet(cfg.Log).Logger(out) // the whole log would bury the questions
 	if err != nil {
 		return err
 	}
@@ -100,12 +104,26 @@ func (r *initRequest) guideInForeground(cmd *cobra.Command, cfg settings.Config)
 			if err := r.runGuide(cmd, cfg); err != nil && ctx.Err() == nil {
 				g.Fail(err)
 			}
-			g.Say("\nThe controller runs in this terminal, so use another for csm. In production, let a\n" +
-				"service manager start `csm-controller run`; the package has a unit for that.")
+			out.isDone.Store(true)
+			g.Say("\nThe controller runs in this terminal and logs only errors; use another for csm.\n" +
+				"In production, let a service manager start `csm-controller run`.")
 		}()
 	})
 	if ctx.Err() != nil {
 		return nil
 	}
 	return err
+}
+
+// setupLog leaves out Raft's complaints until the guide is done. The leader calls each new controller before that listens.
+type setupLog struct {
+	out    io.Writer
+	isDone atomic.Bool
+}
+
+func (l *setupLog) Write(line []byte) (int, error) {
+	if !l.isDone.Load() && bytes.Contains(line, []byte("raft: failed to")) {
+		return len(line), nil
+	}
+	return l.out.Write(line)
 }

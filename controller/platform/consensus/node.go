@@ -253,6 +253,9 @@ func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	if m, ok := n.dir.find(func(m Member) bool { return m.ID == string(id) }); ok {
 		return raft.ServerAddress(m.Address), nil
 	}
+	if string(id) == n.cfg.NodeID { // raft asks at each reply of a new controller, whose table is still empty
+		return raft.ServerAddress(n.cfg.Advertise), nil
+	}
 	return "", errors.New("not in the members table")
 }
 

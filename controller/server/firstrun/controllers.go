@@ -69,13 +69,15 @@ func (g *Guide) admitControllers(wanted int) ([]api.Controller, error) {
 		return members(all), nil
 	}
 
-	missing := wanted - len(members(all))
-	join, err := g.joinCommand(missing)
-	if err != nil {
-		return nil, err
+	admitted := slices.DeleteFunc(slices.Clone(all), func(c api.Controller) bool { return c.State == statePending })
+	if missing := wanted - len(admitted); missing > 0 {
+		join, err := g.joinCommand(missing)
+		if err != nil {
+			return nil, err
+		}
+		g.Say("\nNext, within an hour, as root on each other controller (%d more).\nIn another region, change --region.\n\n%s\n", missing, join)
 	}
-	g.Say("\nNext, within an hour, as root on each other controller (%d more).\nIn another region, change --region.\n\n%s\n", missing, join)
-	g.Say("This command waits for them. After Ctrl-C, run it again to continue.")
+	g.Say("This command waits for %d controllers. If you stop it, run it again to continue.", wanted)
 
 	w := waitingRoom{Guide: g, states: map[string]string{}, typed: readLines(g.In)}
 	for _, c := range members(all) {
@@ -84,7 +86,7 @@ func (g *Guide) admitControllers(wanted int) ([]api.Controller, error) {
 	return w.await(wanted)
 }
 
-// members leaves out the controllers that still wait for an approval, or for their first start.
+// members leaves out the controllers that still wait for an approval, or do not run.
 func members(all []api.Controller) []api.Controller {
 	return slices.DeleteFunc(slices.Clone(all), func(c api.Controller) bool { return progressOf(c) != stateJoined })
 }
@@ -97,10 +99,10 @@ const (
 )
 
 func progressOf(c api.Controller) string {
-	switch c.State {
-	case statePending:
+	switch {
+	case c.State == statePending:
 		return statePending
-	case stateApproved, "unsealed":
+	case c.State == stateApproved, c.State == "unsealed", !c.Reachable:
 		return stateApproved
 	}
 	return stateJoined
@@ -150,7 +152,7 @@ func (w *waitingRoom) announce(all []api.Controller) {
 		case statePending:
 			w.Say("\n%s asks to join from %s, in region %s.\n%s", name, ui.OneLine(c.Address), c.Region, w.howToApprove(name))
 		case stateApproved:
-			w.Say("%s is approved, and starts", name)
+			w.Say("%s is approved; waiting until it runs", name)
 		case stateJoined:
 			w.Say("%s has joined", name)
 		}

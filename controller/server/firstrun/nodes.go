@@ -27,7 +27,7 @@ Then, on this host:
 
 %s
 
-%s lists what production still lacks.`
+To see what production still lacks: %s`
 
 // inviteNodes creates the cluster, and prints the last two commands of the setup.
 func (g *Guide) inviteNodes(o Options) error {

@@ -37,7 +37,7 @@ import (
 type Config struct {
 	// Name of this controller, unique in the system.
 	Name string `yaml:"name"`
-	// Region of this controller. Issuing CAs belong to regions.
+	// Region of this controller. Issuing CAs belong to regions. With one data centre, `init` writes `default`.
 	Region string `yaml:"region"`
 	// Zone within the region, shown in lists of controllers.
 	Zone string `yaml:"zone"`
