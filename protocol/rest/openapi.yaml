@@ -6145,6 +6145,13 @@ components:
           description: when the first certificate in the nodes' stores expires
           format: date-time
           type: string
+        lacks:
+          description: what a system in production should still get; only for callers with a system-wide role, and not in a trial
+          items:
+            $ref: '#/components/schemas/DoctorFinding'
+          type:
+            - array
+            - "null"
         nodes:
           description: nodes that were examined
           examples:

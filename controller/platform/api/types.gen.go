@@ -1410,6 +1410,7 @@ type Diagnosis struct {
 	ConnectedNodes int               `json:"connectedNodes"`       // nodes whose agent is connected
 	Findings       []DoctorFinding   `json:"findings"`             // worst first
 	FirstExpiry    time.Time         `json:"firstExpiry,omitzero"` // when the first certificate in the nodes' stores expires
+	Lacks          []DoctorFinding   `json:"lacks,omitzero"`       // what a system in production should still get; only for callers with a system-wide role, and not in a trial
 	Nodes          int               `json:"nodes"`                // nodes that were examined
 	Omitted        []OmittedFindings `json:"omitted,omitzero"`     // only in a brief diagnosis: one entry for each finding
 	Outdated       bool              `json:"outdated,omitzero"`    // the responding controller reaches no quorum or is behind, so the counts and findings may have changed
