@@ -25,14 +25,15 @@ func TestFlagsKeepTheFileAndNeverChangeAController(t *testing.T) {
 	}
 	must(os.WriteFile(path, []byte(own), 0o600))
 
-	for _, bad := range []Choices{{"a", "", "h", ""}, {"A!", "eu", "h", ""}, {"a", "eu", "h:1", ""}, {"a", "eu", "h", "vault"}} {
+	for _, bad := range []Choices{{Name: "a", Advertise: "h"}, {Name: "A!", Region: "eu", Advertise: "h"},
+		{Name: "a", Region: "eu", Advertise: "h:1"}, {Name: "a", Region: "eu", Advertise: "h", Seal: "vault"}} {
 		if err := bad.Write(path, nil); !fault.Is(err, fault.Invalid) {
 			t.Errorf("%v: got %v, want it refused as invalid", bad, err)
 		}
 	}
 	wantFile(own)
 
-	must(Choices{"a", "typo", "h", ""}.Write(path, []string{"b:9642"}))
+	must(Choices{Name: "a", Region: "typo", Advertise: "h"}.Write(path, []string{"b:9642"}))
 	must(Choices{Region: "eu"}.Write(path, nil))
 	must(os.WriteFile(dir+"/node.json", []byte("{}"), 0o600))
 	must(Choices{Region: "eu", Seal: "file"}.Write(path, nil))
@@ -40,4 +41,21 @@ func TestFlagsKeepTheFileAndNeverChangeAController(t *testing.T) {
 		t.Errorf("another region: got %v, want already-initialised", err)
 	}
 	wantFile(own + "name: a\nregion: eu\nadvertise: h\njoin_peers:\n  - b:9642")
+}
+
+func TestTheFirstControllerNeedsNoRegionButKeepsItsOwn(t *testing.T) {
+	for present, want := range map[string]string{"": "region: default", "region: eu\n": "region: eu"} {
+		dir := t.TempDir()
+		path := dir + "/controller.yaml"
+		if err := os.WriteFile(path, []byte("data_dir: "+dir+"\nadvertise: h\nname: a\n"+present), 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		if err := (Choices{IsFirst: true, FillsAll: true}).Write(path, nil); err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := os.ReadFile(path); !strings.Contains(string(got), want) {
+			t.Errorf("got\n%s\nwant %s", got, want)
+		}
+	}
 }
