@@ -99,7 +99,7 @@ images: ## container images, with SBOMs and a vulnerability report in build/imag
 		$(IMAGE_ENV) deploy/images/sbom.sh $$arch build/images $(IMAGES); \
 	done
 
-test-images: setup ## build the images on local bases, and run them and deploy/compose under podman (root)
+test-images: setup ## build the images on local bases, and run them under podman, and the trial under Docker (root)
 	CSM_TEST_FULL=1 $(TEST) -timeout 60m -count=1 ./test/interop/images
 
 # On a terminal the demonstration stays up until Ctrl-C. STAY=1 and STAY=0 decide that themselves.

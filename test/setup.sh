@@ -54,6 +54,7 @@ full)
   need unzip unzip
   need haproxy haproxy
   need podman podman
+  [ -x /usr/sbin/dockerd ] || need dockerd docker.io
   need catatonit catatonit # for podman run --init
   need runc runc
   need debootstrap debootstrap

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package containers runs podman with a store and a network namespace of its own, and builds base images without a registry.
+// Package containers runs podman or Docker with a store and a network namespace of its own, and builds base images without a registry.
 //
 // It needs root. It touches neither the machine's images nor its network.
 package containers
@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
 
 // Base is a small Debian with CA certificates and SoftHSM.
@@ -57,6 +58,11 @@ type Engine struct {
 	Env []string
 	lab *netlab.Lab
 	dir string
+
+	client  string
+	dockerd *process.Process
+	// goMounts holds this machine's folders by their path in the image Go.
+	goMounts map[string]string
 }
 
 // New returns an engine that holds Base. cache keeps Debian's files between runs.
@@ -74,6 +80,7 @@ func New(ctx context.Context, cache string) (e *Engine, err error) {
 		e.lab.Close()
 		return nil, err
 	}
+	e.client = e.dir + "/podman"
 	e.Env = []string{"PATH=" + e.dir + ":" + os.Getenv("PATH"), "ENGINE=podman", "BASE_IMAGE=" + Base,
 		"CONTAINERS_CONF=" + e.dir + "/containers.conf", "CONTAINERS_STORAGE_CONF=" + e.dir + "/storage.conf"}
 	err = errors.Join(
@@ -114,14 +121,16 @@ func (e *Engine) Run(ctx context.Context, dir, name string, args ...string) (str
 	return strings.TrimSpace(string(out)), err
 }
 
-// Podman runs one command of podman.
+// Podman runs one command of podman, or of docker after UseDocker.
 func (e *Engine) Podman(ctx context.Context, args ...string) (string, error) {
-	return e.Run(ctx, "", e.dir+"/podman", args...)
+	return e.Run(ctx, "", e.client, args...)
 }
 
 // Close removes the engine's containers and all its files.
 func (e *Engine) Close() error {
 	defer e.lab.Close()
+	dockerErr := e.stopDocker()
+
 	// A container that survives keeps the machine's one aardvark-dns in this namespace, and the next engine resolves no name.
 	// `rm --all` alone fails on the dependencies that Compose sets within its pod.
 	_, stopErr := e.Podman(context.Background(), "stop", "--all", "--time", "0")
@@ -129,5 +138,5 @@ func (e *Engine) Close() error {
 	_, _ = e.Podman(context.Background(), "rm", "--all", "--force") // may leave a container whose network another one shares
 	_, err := e.Podman(context.Background(), "rm", "--all", "--force")
 	_ = exec.Command("umount", e.dir+"/store/overlay").Run() // podman may leave its own bind mount behind
-	return errors.Join(stopErr, podErr, err, os.RemoveAll(e.dir))
+	return errors.Join(dockerErr, stopErr, podErr, err, os.RemoveAll(e.dir))
 }

@@ -34,6 +34,7 @@ func (e *Engine) BuildOfficial(ctx context.Context, root string) error {
 func (e *Engine) BuildGo(ctx context.Context) error {
 	containerfile := fmt.Sprintf("FROM %s\nENV PATH=/host/GOROOT/bin:/usr/bin:/bin GOPROXY=off GOFLAGS=%q\n", Base, os.Getenv("GOFLAGS"))
 	var mounts []string
+	e.goMounts = map[string]string{}
 	for _, variable := range []string{"GOROOT", "GOCACHE", "GOMODCACHE"} {
 		folder, err := e.Run(ctx, "", "go", "env", variable)
 		if err != nil {
@@ -41,6 +42,7 @@ func (e *Engine) BuildGo(ctx context.Context) error {
 		}
 		containerfile += fmt.Sprintf("ENV %[1]s=/host/%[1]s\n", variable)
 		mounts = append(mounts, "--volume="+folder+":/host/"+variable)
+		e.goMounts["/host/"+variable] = folder
 	}
 
 	folder := filepath.Join(e.dir, "golang")

@@ -1,6 +1,7 @@
 //go:build linux
 
 // Package images_test builds the container images with `make images`, and follows docs/guides/containers.md under podman.
+// The trial runs under Docker.
 package images_test
 
 import (

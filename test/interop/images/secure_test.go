@@ -37,30 +37,35 @@ var everyProtection = strings.Fields(`internode-tls internode-certificates clien
 func TestComposeUpIsAWholeTrial(t *testing.T) {
 	tier.Full(t) // builds and runs containers
 	e := newSourceEngine(t)
+	compose := filepath.Join(thirdparty.Conda(t, "docker-compose=5.5.1"), "bin", "docker-compose")
+	e.must("", e.UseDocker(t.Context(), compose, containers.Official, containers.Go))
+	docker := func(args ...string) string {
+		t.Helper()
+		return e.must(e.Run(t.Context(), root, "sh", append([]string{"-c", `docker "$@"`, "sh"}, args...)...))
+	}
+	t.Log("Docker", docker("version", "--format", "{{.Server.Version}}"))
+	const controller, cassandra = "csm-trial-controller-1", "csm-trial-cassandra-1"
 
-	e.shell("docker compose up -d")
-	e.eventually(trialController, "docker compose exec controller csm cluster secure dev", "logs", trialController)
-	e.want(e.podman("logs", trialController), "https://127.0.0.1:9640/")
-	for published := range strings.Lines(e.podman("port", trialController)) {
+	docker("compose", "up", "--detach")
+	e.eventually(controller, "docker compose exec controller csm cluster secure dev", "logs", controller)
+	e.want(docker("logs", controller), "https://127.0.0.1:9640/")
+	for published := range strings.Lines(docker("port", controller)) {
 		e.want(published, "-> 127.0.0.1:")
 	}
 	e.must("", e.cql("127.0.0.1", nil, "", createKeyspace))
 
-	csm := e.csmIn(trialController)
-	csm("cluster", "secure", "dev", "--yes")
-	client := e.clientOf(trialController, "dev")
-	e.wantSecured("csm-trial_cassandra_1", "127.0.0.1", client)
-	e.wantEveryProtection(trialController, "dev", "exec", trialController, "csm")
+	docker("compose", "exec", "controller", "csm", "cluster", "secure", "dev", "--yes")
+	client := e.clientOf(controller, "dev")
+	e.wantSecured(cassandra, "127.0.0.1", client)
+	e.wantEveryProtection(controller, "dev", "exec", controller, "csm")
 
-	// Docker's own Compose reads the same file, and takes over the volumes.
-	e.shell("docker compose down")
-	e.dockerCompose("up", "--detach", "--no-build")
-	e.wantSecured("csm-trial-cassandra-1", "127.0.0.1", client)
-	const again = "csm-trial-controller-1"
+	docker("compose", "down")
+	docker("compose", "up", "--detach")
+	e.wantSecured(cassandra, "127.0.0.1", client)
 	e.must("", e.cql("127.0.0.1", client.tls, client.password, createTable))
-	e.wantEveryProtection(again, "dev", "exec", again, "csm")
-	e.eventually(again, "https://127.0.0.1:9640/", "logs", again)
-	e.eventually(again, "Secured", "exec", again, "csm", "cluster", "get", "dev")
+	e.wantEveryProtection(controller, "dev", "exec", controller, "csm")
+	e.eventually(controller, "https://127.0.0.1:9640/", "logs", controller)
+	e.eventually(controller, "Secured", "exec", controller, "csm", "cluster", "get", "dev")
 }
 
 func TestTheRecipeSecuresAContainerOfTheOfficialImage(t *testing.T) {
@@ -176,16 +181,6 @@ func (e engine) shell(script string) {
 	compose := filepath.Join(thirdparty.Python(e.t, "podman-compose==1.6.0"), "bin", "podman-compose")
 	script = strings.NewReplacer("docker compose exec", compose+" exec -T", "docker compose", compose, "docker ", "podman ").Replace(script)
 	e.must(e.Run(e.t.Context(), root, "bash", "-ec", script))
-}
-
-// dockerCompose runs Docker's Compose against podman's service, which ends by itself when it is idle.
-func (e engine) dockerCompose(args ...string) {
-	e.t.Helper()
-	const script = `podman system service --time 5 "unix://$1" &
-		until [ -S "$1" ]; do kill -0 $!; sleep 0.1; done
-		DOCKER_HOST="unix://$1" "$0" "${@:2}"; wait`
-	program := filepath.Join(thirdparty.Conda(e.t, "docker-compose=5.5.1"), "bin", "docker-compose")
-	e.must(e.Run(e.t.Context(), root, "bash", append([]string{"-ec", script, program, filepath.Join(e.t.TempDir(), "s")}, args...)...))
 }
 
 func (e engine) csmIn(container string) func(...string) string {
