@@ -9,7 +9,9 @@ import {
   confirm,
   desktop,
   field,
+  look,
   openPage,
+  phone,
   scenario,
   see,
   submit,
@@ -288,4 +290,34 @@ scenario('the overview of 100 clusters stays under 300 kB, and asks nothing abou
   await fresh.getByText(/^5 more of this kind/).click()
   await button(fresh, 'Show more (1 left)').click()
   await see(fresh, 'incident 5')
+})
+
+scenario('one picture leads from the CAs to 50 more clusters and 300 more applications', async () => {
+  await admin(`${tenant}/authorities`, { id: 'shops', regions: ['eu-west', 'us-east'] })
+  await admin(`${tenant}/authorities/shops/issuers`, { region: 'eu-west' })
+  for (let i = 0; i < 50; i++) await admin(`${tenant}/clusters`, { id: `shop${i}`, authority: 'shops' })
+  // Bundles need a real Cassandra, so database.mjs checks their place in the picture.
+  for (let i = 0; i < 300; i++) await admin(`${tenant}/applications`, { id: `till${i}` })
+
+  const pages = { desktop: await logIn(ada), phone: await logIn(ada, { ...phone, colorScheme: 'dark' }) }
+  for (const [name, page] of Object.entries(pages)) {
+    await visit(page, `/${tenant}/authorities`)
+    await see(page, 'Replaced: eu-west-1')
+    await see(page, /expires in 3 years/)
+    await button(page, '302 more applications').waitFor()
+    await look(page, `signing-${name}`)
+
+    const shops = page.getByRole('list', { name: 'Signed by shops' })
+    await button(shops, '44 more clusters').click()
+    assert.equal(await shops.getByRole('link').count(), 50)
+
+    await page.getByRole('searchbox', { name: 'Find a cluster' }).fill('till99')
+    await shops.getByText('No cluster to show').waitFor()
+    const found = page.getByRole('list', { name: /^Signed by/ }).getByRole('link')
+    assert.deepEqual(await found.allTextContents(), ['till99'])
+
+    await visit(page, `/${tenant}/authorities/shops`)
+    await see(page, 'Replaced by eu-west-2')
+    await look(page, `hierarchy-${name}`)
+  }
 })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after } from 'node:test'
-import { act, browser, button, checkAccessible, field, phone, scenario, see, submit, visit } from './browser.mjs'
+import { act, browser, button, checkAccessible, field, look, phone, scenario, see, submit, visit } from './browser.mjs'
 import { admin, createUser, logIn, tenant } from './system.mjs'
 
 after(() => browser.close())
@@ -131,6 +131,11 @@ scenario('an administrator connects an application in one form, and its owner se
   await submit(page, 'Connect an application', { Name: 'reports', Keyspaces: 'shop', Access: 'SELECT', Owners: 'dev' })
   await button(page, 'Download').waitFor()
   await see(page, /Cluster\(\["[\d.]+"\], port=\d+/)
+  assert.equal(await page.getByText(/has no gateway/).count(), 0)
+
+  await visit(page, `/${tenant}/authorities`)
+  await page.getByRole('list', { name: 'Signed by root' }).getByRole('link', { name: 'reports' }).waitFor()
+  await look(page, 'signing')
 
   await visit(page, `/${tenant}/applications`)
   await button(page, 'Connect an application').click()

@@ -161,6 +161,28 @@ scenario('a search lives in the link, rows leave it live, and times name their z
   await see(page, `${inKolkata} GMT+5:30`)
 })
 
+scenario('the overview starts with the clusters', async () => {
+  await visit(page, `/${tenant}`)
+  assert.equal(await page.getByRole('heading', { level: 2 }).first().textContent(), 'Clusters')
+})
+
+scenario('the addresses of the inventory and the calendar open the list of certificates, with their filters', async () => {
+  const { notAfter } = await issue('in-the-calendar', { dns: ['calendar.example.com'] })
+  const listed = page.getByRole('link', { name: 'in-the-calendar' })
+  await page.goto(`/${tenant}/inventory?q=in-the-calendar`)
+  await page.waitForURL(`/${tenant}/certificates?q=in-the-calendar&scope=inventory`)
+  await page.getByRole('columnheader', { name: 'Used at' }).waitFor()
+  await page.getByText('Issued by CSM').click()
+  await page.getByRole('columnheader', { name: 'Issuer' }).waitFor()
+  await listed.waitFor()
+
+  await page.goto(`/${tenant}/expiryCalendar?month=${notAfter.slice(0, 7)}&day=${notAfter.slice(0, 10)}`)
+  await see(page, `Expiring on ${Number(notAfter.slice(8, 10))} `)
+  await listed.waitFor()
+  await button(page, 'Previous month').click()
+  await listed.waitFor({ state: 'detached' })
+})
+
 scenario('the browser checks the proof of an audit event', async () => {
   await page.goto(`/${tenant}/auditEntries?action=cluster.create`)
   await button(page, 'Proof').first().click()

@@ -20,8 +20,8 @@ export interface Tab {
   label: string
   /** Below the current tenant, unless it starts with a slash. */
   path: string
-  /** The tab is shown only to users who hold this operation's permission somewhere. */
-  needs?: Operation
+  /** The tab is shown only to users who hold the permission of such an operation somewhere. */
+  needs?: Operation | Operation[]
   /** A role that sees the tab even while it has nothing to list. */
   alsoFor?: string
   /** Further screens that belong to the tab, besides those below its path. */
@@ -58,9 +58,12 @@ const entries: { label: string; icon: LucideIcon; tabs: Tab[] }[] = [
     label: 'Certificates',
     icon: FileBadge,
     tabs: [
-      { label: 'Issued', path: 'certificates', needs: api.listCertificates },
-      { label: 'Inventory', path: 'inventory', needs: api.listInventory },
-      { label: 'Expiry calendar', path: 'expiryCalendar', needs: api.getExpiryCalendar },
+      {
+        label: 'Certificates',
+        path: 'certificates',
+        needs: [api.listCertificates, api.listInventory],
+        covers: /^\/tenants\/[^/]+\/inventory\//,
+      },
       { label: 'What expires', path: '/system/expiries' },
       { label: 'Scans', path: 'scans', needs: api.listScans },
     ],
@@ -127,7 +130,9 @@ export function useEntries() {
   const holds = useHolds(`tenants/${current}`)
   const shown = entries.flatMap((entry) => {
     const tabs = entry.tabs
-      .filter(({ needs, alsoFor }) => !needs || holds(needs) || bindings?.some(({ role }) => role === alsoFor))
+      .filter(
+        ({ needs, alsoFor }) => !needs || [needs].flat().some(holds) || bindings?.some(({ role }) => role === alsoFor),
+      )
       .map((tab) => ({ ...tab, entry: entry.label, to: addressOf(tab.path, current) }))
     return tabs[0] ? [{ ...entry, tabs, to: tabs[0].to }] : []
   })

@@ -55,10 +55,14 @@ export function useSearchResults(text: string) {
         (a, b) => Number(matches(b.title, text)) - Number(matches(a.title, text)) || a.title.length - b.title.length,
       )
       .slice(0, perKind)
+  const views = [
+    result('Page', `${tenant}/inventory`, ['Certificates'], 'Inventory'),
+    result('Page', `${tenant}/expiryCalendar`, ['Certificates'], 'Expiry calendar'),
+  ]
   const current = query === text && !certificates.outdated
   const search = { q: text }
   const results: Result[] = [
-    ...best(pages),
+    ...best([...pages, ...(holds(api.listInventory) ? views : [])]),
     ...best(tenants.all.filter((id) => id !== tenants.current).map((id) => result('Tenant', `tenants/${id}`, [], id))),
     ...best(lists.clusters.data?.map(({ name }) => result('Cluster', name))),
     ...best(

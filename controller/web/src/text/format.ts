@@ -7,13 +7,14 @@ export function count(n: number, noun: string, plural = `${noun}s`): string {
   return `${n.toLocaleString('en')} ${n === 1 ? noun : plural}`
 }
 
-/** A length of time in its largest useful unit. It rounds down, so an expiry never looks later than it is. */
+/** A length of time in its largest useful unit. It rounds down, so a near expiry never looks later than it is. */
 export function duration(ms: number): string {
   if (ms < minute) return count(Math.floor(ms / 1000), 'second')
   if (ms < 2 * hour) return count(Math.floor(ms / minute), 'minute')
   if (ms < 2 * day) return count(Math.floor(ms / hour), 'hour')
   if (ms < 730 * day) return count(Math.floor(ms / day), 'day')
-  return count(Math.floor(ms / (365 * day)), 'year')
+  // Rounded down, a new CA of three years would read "2 years".
+  return count(Math.round(ms / (365 * day)), 'year')
 }
 
 export function relativeTime(time: string, now: number): string {

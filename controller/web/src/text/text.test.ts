@@ -35,7 +35,11 @@ test('the common name may hold escaped commas', () => {
   expect(commonName('O=Example')).toBe('O=Example')
 })
 
-test('an expiry is never rounded up', () => {
+test('a new CA of three years reads so', () => {
+  expect(relativeTime(new Date(3 * 365 * day).toISOString(), day)).toBe('in 3 years')
+})
+
+test('a near expiry is never rounded up', () => {
   expect(relativeTime(new Date(2.9 * day).toISOString(), 0)).toBe('in 2 days')
   expect(relativeTime('1970-01-01T02:00:00+02:00', 3 * day)).toBe('3 days ago')
 })

@@ -1,7 +1,6 @@
 import { Link } from '@tanstack/react-router'
 import { createElement, Fragment } from 'react'
-import { capitalize, label } from '@/text/format'
-import { lastId } from '@/text/names'
+import { capitalize } from '@/text/format'
 import { plainText } from '@/text/plain'
 import { Note } from './Page'
 import classes from './ui.module.css'
@@ -24,7 +23,7 @@ function marked(part: string) {
   const [page = '', hash] = part.slice('docs/'.length).split(/\.md#?/)
   return (
     <Link to={`/manual/${page}`} hash={hash}>
-      {label(lastId(page))} in the manual
+      {page.startsWith('runbooks/') ? 'the runbook' : 'the manual'}
     </Link>
   )
 }

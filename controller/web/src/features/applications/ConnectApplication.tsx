@@ -3,6 +3,7 @@ import { Plug } from 'lucide-react'
 import { useState } from 'react'
 import { api, call, Problem, useRead } from '@/api'
 import { useTenant } from '@/app/location'
+import { announceWarnings } from '@/features/bundles/warnings'
 import { useCan } from '@/session/permissions'
 import { splitLines, splitList } from '@/text/format'
 import { lastId, subjectOf } from '@/text/names'
@@ -100,7 +101,7 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
     if (existing && body.selfRenewal && !existing.selfRenewal) await allowSelfRenewal(existing)
 
     const bundle = await call(api.createBundle, tenant, { body: { application: id, cluster: values.cluster ?? '' } })
-    for (const warning of bundle.warnings ?? []) announce(warning, 'warn')
+    announceWarnings(bundle)
     await navigate({ to: `/${bundle.name}` })
   }
 

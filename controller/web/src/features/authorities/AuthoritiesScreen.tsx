@@ -1,19 +1,15 @@
-import { Button } from '@mantine/core'
-import { Link } from '@tanstack/react-router'
 import { Landmark } from 'lucide-react'
-import { api, type Schemas, useList } from '@/api'
+import { api, useList } from '@/api'
 import { useTenant } from '@/app/location'
-import { lastId } from '@/text/names'
 import { Empty } from '@/ui/Empty'
 import { Loaded } from '@/ui/Loaded'
-import { Page, Section } from '@/ui/Page'
+import { Page } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
-import { Status } from '@/ui/Status'
 import { CreateAuthority, ExternalRoot, ImportAuthority } from './CreateAuthority'
-import { describeAuthority, Hierarchy } from './Hierarchy'
 import { KeyLocations } from './KeyLocations'
 import { KeyStores } from './KeyStores'
 import { SetSigner } from './Signer'
+import { SigningPicture } from './SigningPicture'
 
 export default function AuthoritiesScreen() {
   const tenant = useTenant()
@@ -22,7 +18,7 @@ export default function AuthoritiesScreen() {
   return (
     <Page
       title="Authorities"
-      description="Which CA signs what, and where its key is kept."
+      description="Your CAs, and where their keys are kept."
       actions={
         <>
           <SetSigner tenant={tenant} />
@@ -36,7 +32,7 @@ export default function AuthoritiesScreen() {
           all.length === 0 ? (
             <Empty icon={Landmark} title="No authorities yet" hint={hint} />
           ) : (
-            all.map((authority) => <AuthorityCard key={authority.name} authority={authority} />)
+            <SigningPicture authorities={all} />
           )
         }
       </Loaded>
@@ -44,31 +40,5 @@ export default function AuthoritiesScreen() {
       <KeyStores />
       <KeyLocations />
     </Page>
-  )
-}
-
-function AuthorityCard({ authority }: { authority: Schemas['Authority'] }) {
-  const id = lastId(authority.name)
-  return (
-    <Section
-      title={id}
-      description={describeAuthority(authority)}
-      actions={
-        <>
-          <Status state={authority.state} />
-          <Button
-            component={Link}
-            to={`/${authority.name}`}
-            variant="default"
-            size="xs"
-            aria-label={`Details of ${id}`}
-          >
-            Details
-          </Button>
-        </>
-      }
-    >
-      <Hierarchy authority={authority} />
-    </Section>
   )
 }

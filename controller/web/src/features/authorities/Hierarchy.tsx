@@ -5,8 +5,9 @@ import { label } from '@/text/format'
 import { commonName, lastId } from '@/text/names'
 import { Note } from '@/ui/Page'
 import { Status } from '@/ui/Status'
-import { Time } from '@/ui/Time'
+import { Time, useNow } from '@/ui/Time'
 import classes from './Hierarchy.module.css'
+import { successorOf } from './signing'
 
 type Authority = Schemas['Authority']
 type Issuer = Schemas['Issuer']
@@ -40,7 +41,7 @@ function Branches({ issuers, all }: { issuers: Issuer[]; all: Issuer[] }) {
     <ul>
       {issuers.map((issuer) => (
         <li key={issuer.name}>
-          <IssuerBox issuer={issuer} />
+          <IssuerBox issuer={issuer} all={all} />
           <Branches issuers={all.filter(({ name, parent }) => parent === issuer.name && name !== parent)} all={all} />
         </li>
       ))}
@@ -56,7 +57,8 @@ const places = {
   state: { icon: KeyRound, text: 'encrypted on the controllers' },
 }
 
-function IssuerBox({ issuer }: { issuer: Issuer }) {
+function IssuerBox({ issuer, all }: { issuer: Issuer; all: Issuer[] }) {
+  const successor = successorOf(issuer, all, useNow())
   const Icon = issuer.kind === 'issuing' ? Stamp : Landmark
   const keys = (issuer.keys ?? []).map(({ algorithm, place, shredded }) => ({
     icon: places[place].icon,
@@ -65,11 +67,12 @@ function IssuerBox({ issuer }: { issuer: Issuer }) {
   if (keys.length === 0) keys.push({ icon: Unplug, text: 'Key held outside CSM' })
   if (issuer.vaultParent) keys.push({ icon: Vault, text: `Signed by ${issuer.vaultParent}` })
   return (
-    <div className={classes.box} data-state={issuer.state}>
+    <div className={classes.box} data-state={successor ? 'replaced' : issuer.state}>
       <Group gap={8}>
         <Icon size={16} color="var(--link)" />
         <Text fw={600}>{lastId(issuer.name)}</Text>
         {issuer.state !== 'active' && <Status state={issuer.state} />}
+        {successor && <Status tone="idle">Replaced by {lastId(successor.name)}</Status>}
       </Group>
       <Text size="xs" mt={2}>
         {commonName(issuer.subject)}

@@ -5,9 +5,9 @@ import { useHolds } from '@/session/permissions'
 import { splitList } from '@/text/format'
 import { ancestor, lastId } from '@/text/names'
 import { Action, optionalReasonField } from '@/ui/Action'
-import { announce } from '@/ui/Announcements'
 import type { Values } from '@/ui/Fields'
 import { useDatabaseRoles, useKnownClusters } from '@/ui/pick'
+import { announceWarnings } from './warnings'
 
 /** Creates a bundle for the application with this full name. */
 export function CreateBundle({ application, primary }: { application: string; primary: boolean }) {
@@ -78,9 +78,9 @@ export function CreateBundle({ application, primary }: { application: string; pr
           ['--reason', values.reason],
         ]
       }}
-      onDone={({ name, warnings }) => {
-        for (const warning of warnings ?? []) announce(warning, 'warn')
-        return navigate({ to: `/${name}` })
+      onDone={(bundle) => {
+        announceWarnings(bundle)
+        return navigate({ to: `/${bundle.name}` })
       }}
     />
   )

@@ -1,7 +1,8 @@
-import { Group } from '@mantine/core'
+import { Group, SegmentedControl } from '@mantine/core'
 import { FileBadge, SearchX } from 'lucide-react'
 import { api, useList } from '@/api'
 import { type Filters, useFilters, useTenant } from '@/app/location'
+import { ImportCertificates, Inventory } from '@/features/discovery/Inventory'
 import { useHolds } from '@/session/permissions'
 import { filterValue } from '@/text/format'
 import { actorName, lastId, shortName } from '@/text/names'
@@ -25,6 +26,44 @@ function filterOf({ state, cluster, authority, expires }: Filters): string {
 
 export default function CertificatesScreen() {
   const tenant = useTenant()
+  const holds = useHolds(tenant)
+  const [{ scope }, setFilters] = useFilters()
+  const isInventory = holds(api.listCertificates) ? scope === 'inventory' : holds(api.listInventory)
+  return (
+    <Page
+      title="Certificates"
+      description={
+        isInventory
+          ? 'What was issued, found in files or seen on the network.'
+          : "What this tenant's authorities have issued."
+      }
+      actions={
+        <>
+          <RevokeSerial tenant={tenant} />
+          <ImportCertificates />
+        </>
+      }
+    >
+      <Section>
+        {holds(api.listCertificates) && holds(api.listInventory) && (
+          <SegmentedControl
+            aria-label="Scope"
+            mb="sm"
+            value={isInventory ? 'inventory' : 'issued'}
+            onChange={(value) => setFilters({ scope: value === 'inventory' ? value : undefined })}
+            data={[
+              { value: 'issued', label: 'Issued by CSM' },
+              { value: 'inventory', label: 'Whole inventory' },
+            ]}
+          />
+        )}
+        {isInventory ? <Inventory /> : <Issued tenant={tenant} />}
+      </Section>
+    </Page>
+  )
+}
+
+function Issued({ tenant }: { tenant: string }) {
   const [filters] = useFilters()
   const query = filters.q?.trim()
   const filter = filterOf(filters)
@@ -57,34 +96,28 @@ export default function CertificatesScreen() {
       />
     )
   return (
-    <Page
-      title="Certificates"
-      description="What this tenant's authorities have issued."
-      actions={<RevokeSerial tenant={tenant} />}
-    >
-      <Section>
-        <FilterRow tenant={tenant} authority={filters.authority} />
-        <ListTable
-          label="Certificates"
-          ownSearch
-          values={{ Name: titleOf }}
-          bulk={useHolds(tenant)(api.revokeCertificate) && ((rows) => <RevokeAll certificates={rows} />)}
-          list={certificates}
-          empty={empty}
-          columns={{
-            Name: (certificate) => <CertificateName certificate={certificate} />,
-            State: ({ state }) => <Status state={state} />,
-            Owner: (certificate) => {
-              const owner = certificate.node || applicationOf(certificate)?.name
-              return owner ? <NameLink name={owner} /> : actorName(certificate.actor)
-            },
-            Issuer: ({ issuer }) => shortName(issuer),
-            Issued: ({ createTime }) => <Time value={createTime} />,
-            Expires: ({ notBefore, notAfter }) => <Expiry value={notAfter} from={notBefore} />,
-          }}
-        />
-      </Section>
-    </Page>
+    <>
+      <FilterRow tenant={tenant} authority={filters.authority} />
+      <ListTable
+        label="Certificates"
+        ownSearch
+        values={{ Name: titleOf }}
+        bulk={useHolds(tenant)(api.revokeCertificate) && ((rows) => <RevokeAll certificates={rows} />)}
+        list={certificates}
+        empty={empty}
+        columns={{
+          Name: (certificate) => <CertificateName certificate={certificate} />,
+          State: ({ state }) => <Status state={state} />,
+          Owner: (certificate) => {
+            const owner = certificate.node || applicationOf(certificate)?.name
+            return owner ? <NameLink name={owner} /> : actorName(certificate.actor)
+          },
+          Issuer: ({ issuer }) => shortName(issuer),
+          Issued: ({ createTime }) => <Time value={createTime} />,
+          Expires: ({ notBefore, notAfter }) => <Expiry value={notAfter} from={notBefore} />,
+        }}
+      />
+    </>
   )
 }
 

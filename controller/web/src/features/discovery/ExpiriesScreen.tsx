@@ -2,6 +2,8 @@ import { Group } from '@mantine/core'
 import { Hourglass } from 'lucide-react'
 import { api, useList } from '@/api'
 import { useFilters } from '@/app/location'
+import { useHolds } from '@/session/permissions'
+import { useTenants } from '@/session/tenants'
 import { exactTime, filterValue } from '@/text/format'
 import { actorName } from '@/text/names'
 import { ListTable } from '@/ui/DataTable'
@@ -16,6 +18,8 @@ const renewers = { person: 'A person', use: 'Its use', csm: 'CSM', none: 'Meant 
 
 export default function ExpiriesScreen() {
   const [{ renewedBy, within }] = useFilters()
+  const tenant = `tenants/${useTenants().current}`
+  const hasCalendar = useHolds(tenant)(api.getExpiryCalendar)
   const terms = [renewedBy && `renewedBy=${filterValue(renewedBy)}`, within && `expireTime<${filterValue(within)}`]
   const items = useList(api.listExpiringItems, '', {
     query: { filter: terms.filter(Boolean).join(' AND ') },
@@ -24,7 +28,12 @@ export default function ExpiriesScreen() {
   return (
     <Page
       title="What expires"
-      description="CAs, identities, logins, keys and exceptions in all tenants. The inventory has the certificates of applications."
+      description={
+        <>
+          CAs, identities, logins, keys and exceptions in all tenants.{' '}
+          {hasCalendar && <NameLink name={`${tenant}/expiryCalendar`}>See the certificates in a calendar.</NameLink>}
+        </>
+      }
     >
       <Section>
         <Group gap="xs" mb="lg">

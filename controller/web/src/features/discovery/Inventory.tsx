@@ -1,5 +1,5 @@
-import { Group } from '@mantine/core'
-import { Upload } from 'lucide-react'
+import { Button, Group } from '@mantine/core'
+import { CalendarDays, Upload } from 'lucide-react'
 import { api } from '@/api'
 import { useFilters, useTenant } from '@/app/location'
 import { count, filterValue } from '@/text/format'
@@ -7,49 +7,54 @@ import { pemBlocks } from '@/text/pem'
 import { Action } from '@/ui/Action'
 import { ChoiceFilter, SearchFilter } from '@/ui/FilterBar'
 import { Notice } from '@/ui/Notice'
-import { Page, Section } from '@/ui/Page'
+import { Calendar, periodOf } from './Calendar'
 import { Items } from './Items'
 
-export default function InventoryScreen() {
-  const [{ q, status, source }] = useFilters()
+/** The filters and rows of the list of certificates while it shows the whole inventory. */
+export function Inventory() {
+  const [filters, setFilters] = useFilters()
+  const { q, status, source, calendar } = filters
   const terms = [
     q?.trim() && filterValue(q.trim()),
     status && `status=${filterValue(status)}`,
     source && `source=${filterValue(source)}`,
+    calendar && periodOf(filters).filter,
   ]
   return (
-    <Page
-      title="Inventory"
-      description="Certificates that were issued, found in files or seen on the network."
-      actions={<ImportCertificates />}
-    >
-      <Section>
-        <Group gap="xs" mb="lg">
-          <SearchFilter label="Search by name, path, address or fingerprint" />
-          <ChoiceFilter
-            param="status"
-            label="Status"
-            choices={{ '': 'Any status', managed: 'Managed', issued: 'Issued', unmanaged: 'Unmanaged' }}
-          />
-          <ChoiceFilter
-            param="source"
-            label="Place"
-            choices={{
-              '': 'Anywhere',
-              store: 'In stores',
-              file: 'In files',
-              import: 'Imported',
-              network: 'On the network',
-            }}
-          />
-        </Group>
-        <Items ownSearch filter={terms.filter(Boolean).join(' AND ')} />
-      </Section>
-    </Page>
+    <>
+      <Group gap="xs" mb="lg">
+        <SearchFilter label="Search by name, path, address or fingerprint" />
+        <ChoiceFilter
+          param="status"
+          label="Status"
+          choices={{ '': 'Any status', managed: 'Managed', issued: 'Issued', unmanaged: 'Unmanaged' }}
+        />
+        <ChoiceFilter
+          param="source"
+          label="Place"
+          choices={{
+            '': 'Anywhere',
+            store: 'In stores',
+            file: 'In files',
+            import: 'Imported',
+            network: 'On the network',
+          }}
+        />
+        <Button
+          variant="default"
+          leftSection={<CalendarDays size={16} />}
+          onClick={() => setFilters({ calendar: calendar ? undefined : 'shown', month: undefined, day: undefined })}
+        >
+          {calendar ? 'Hide the calendar' : 'Expiry calendar'}
+        </Button>
+      </Group>
+      {calendar && <Calendar />}
+      <Items ownSearch filter={terms.filter(Boolean).join(' AND ')} />
+    </>
   )
 }
 
-function ImportCertificates() {
+export function ImportCertificates() {
   return (
     <Action
       operation={api.importFoundCertificates}

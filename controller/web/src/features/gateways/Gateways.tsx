@@ -65,7 +65,13 @@ export function Gateways({ cluster }: { cluster: string }) {
       <ListTable
         label="Gateways"
         list={gateways}
-        empty={<Empty icon={Network} title="No gateway" hint="Secure Connect Bundles reach the cluster through one." />}
+        empty={
+          <Empty
+            icon={Network}
+            title="No gateway"
+            hint="Bundles work without one. Add one if applications cannot reach the nodes."
+          />
+        }
         columns={{
           Gateway: ({ name }) => <NameLink name={name}>{lastId(name)}</NameLink>,
           Host: ({ host }) => host,

@@ -2,10 +2,10 @@ import { useNavigate } from '@tanstack/react-router'
 import { api, call, type Schemas, useList } from '@/api'
 import { findApplication } from '@/features/applications/ConnectApplication'
 import { allowSelfRenewal, selfRenewalField } from '@/features/applications/SelfRenewal'
+import { announceWarnings } from '@/features/bundles/warnings'
 import { useHolds } from '@/session/permissions'
 import { ancestor, lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
-import { announce } from '@/ui/Announcements'
 import type { Values } from '@/ui/Fields'
 
 /** The name of a role may have any characters. `csm cluster secure` makes the same ID of it. */
@@ -43,7 +43,7 @@ export function ApplicationFile({ migration: { cluster, secure, back } }: { migr
     }
     const bundle = await call(api.createBundle, tenant, { body })
     if (existing && selfRenewal && !existing.selfRenewal) await allowSelfRenewal(existing)
-    for (const warning of bundle.warnings ?? []) announce(warning, 'warn')
+    announceWarnings(bundle)
     await navigate({ to: `/${bundle.name}` })
   }
 

@@ -1,1 +1,0 @@
-import{Gc as e,dt as t,ut as r}from"./index-B_hcI55H.js";import{n}from"./BundleTable-CL77OJjM.js";var i=e();function a(){return i.jsx(r,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(t,{children:i.jsx(n,{})})})}export{a as default};

@@ -1,1 +1,0 @@
-import{Dl as e,Gc as t,bl as n,pt as r}from"./index-B_hcI55H.js";var i=e(n(),1),a=t();function o({facts:e}){return a.jsx(`dl`,{className:r.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};

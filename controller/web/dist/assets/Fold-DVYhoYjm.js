@@ -1,1 +1,0 @@
-import{Dl as e,Gc as t,bl as n,dc as r}from"./index-B_hcI55H.js";var i=e(n(),1),a=t();function o({title:e,children:t}){let[n,o]=i.useState(!1);return a.jsxs(`details`,{open:n,onToggle:({currentTarget:e})=>o(e.open),children:[a.jsx(`summary`,{children:e}),n&&a.jsx(r,{gap:`xs`,mt:`xs`,pl:4,mah:480,tabIndex:0,style:{overflowY:`auto`},children:t})]})}export{o as t};
