@@ -1,5 +1,6 @@
 // Starts Chromium, and checks what must hold on every page.
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import axe from 'axe-core'
 import { chromium } from 'playwright-core'
@@ -172,4 +173,23 @@ export async function look(page, name) {
   const folder = process.env.CSM_SCREENSHOTS
   if (folder) await page.screenshot({ path: `${folder}/${name}.png` })
   await checkAccessible(page)
+}
+
+/** Saves a picture of the manual, and beside it the texts that it shows. test/harness/pictures takes them from there. */
+export async function savePicture(page, name) {
+  const path = `${process.env.CSM_SCREENSHOTS}/${name}`
+  await page.screenshot({ path: `${path}.png` })
+
+  const texts = await page.evaluate(() => {
+    const shown = []
+    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+    while (walker.nextNode()) {
+      const { parentElement, data } = walker.currentNode
+      if (!parentElement.checkVisibility()) continue
+      const { top, bottom } = parentElement.getBoundingClientRect()
+      if (bottom > 0 && top < innerHeight) shown.push(data.replace(/\s+/g, ' '))
+    }
+    return shown
+  })
+  writeFileSync(`${path}.txt`, texts.join('\n'))
 }

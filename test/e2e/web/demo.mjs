@@ -1,12 +1,12 @@
 // Follows the link that `make run` prints, and writes the README's pictures into the folder CSM_SCREENSHOTS.
-import { browser, openPage, see, settled, visit } from './browser.mjs'
+import { browser, openPage, savePicture, see, settled, visit } from './browser.mjs'
 
 try {
   const page = await openPage()
   const save = async (name) => {
     await see(page, 'Secured')
     await settled(page)
-    await page.screenshot({ path: `${process.env.CSM_SCREENSHOTS}/${name}.png` })
+    await savePicture(page, name)
   }
 
   await page.goto(process.env.CSM_LINK)

@@ -40,11 +40,13 @@ func TestScreenshotsOfTheDemonstration(t *testing.T) {
 	checkLesson(t, lesson)
 
 	offered := lastLines.FindStringSubmatch(lesson)
+	dir := cmp.Or(os.Getenv("CSM_SCREENSHOTS"), t.TempDir())
 	out, err := browser.Script{Dir: ".", Args: []string{"demo.mjs"}, Env: []string{"CSM_ADDRESS=" + offered[1], "CSM_LINK=" + offered[2],
-		"CSM_SCREENSHOTS=" + cmp.Or(os.Getenv("CSM_SCREENSHOTS"), t.TempDir())}}.Run(t.Context())
+		"CSM_SCREENSHOTS=" + dir}}.Run(t.Context())
 	if err != nil {
-		t.Errorf("follow the link: %v\n%s", err, out)
+		t.Fatalf("follow the link: %v\n%s", err, out)
 	}
+	recordPictures(t, dir, "overview", "cluster")
 
 	shell := exec.CommandContext(t.Context(), "sh", "-c", offered[3]+" --cqlsh "+cqlsh+" -- -e 'SELECT * FROM shop.counts'")
 	shell.Dir = checkout

@@ -1,6 +1,6 @@
 // Writes the pictures of the documentation into the folder CSM_SCREENSHOTS.
 // With CSM_SCREENSHOTS_ALL=1 it also writes every screen in light, in dark and on a phone, for a review of the design.
-import { act, browser, desktop, phone, see, visit } from './browser.mjs'
+import { act, browser, desktop, phone, savePicture, see, visit } from './browser.mjs'
 import { allProved, createUser, issue, logIn, populate, tenant } from './system.mjs'
 
 const save = (page, name, fullPage = false) =>
@@ -37,7 +37,7 @@ try {
   await pages.dark.getByText('Started the rollout').waitFor({ state: 'detached' })
   await see(pages.dark, 'Changing')
   await pages.dark.mouse.move(0, 0)
-  await save(pages.dark, 'ring')
+  await savePicture(pages.dark, 'ring')
 
   if (process.env.CSM_SCREENSHOTS_ALL) {
     for (let i = 0; i < 270; i++) await issue(`worker-${i}`, { validity: `${8 + (i % 75)}d` })
