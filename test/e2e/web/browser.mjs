@@ -63,9 +63,11 @@ export async function settled(page) {
 export async function visit(page, path) {
   await page.evaluate(async (path) => {
     const heading = document.querySelector('h1')
-    if (location.pathname === path) return
+    const from = location.pathname
+    if (from === path) return
     history.pushState({}, '', path)
-    while (heading?.isConnected) await new Promise(requestAnimationFrame)
+    // A redirect may lead back to the open screen.
+    while (heading?.isConnected && location.pathname !== from) await new Promise(requestAnimationFrame)
   }, path)
   await settled(page)
 }

@@ -62,6 +62,10 @@ func ReadPhrases(root string) (Phrases, error) {
 func (p Phrases) add(source string) {
 	isDelimiter := func(r rune) bool { return strings.ContainsRune("\"'`<>{}$", r) }
 	for piece := range strings.FieldsFuncSeq(source, isDelimiter) {
+		if !strings.Contains(piece, "%") { // most have no verb, and the pattern is slow
+			p[normalise(piece)] = true
+			continue
+		}
 		for _, phrase := range formatVerb.Split(piece, -1) {
 			p[normalise(phrase)] = true
 		}
