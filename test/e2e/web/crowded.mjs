@@ -299,12 +299,13 @@ scenario('one picture leads from the CAs to 50 more clusters and 300 more applic
   // Bundles need a real Cassandra, so database.mjs checks their place in the picture.
   for (let i = 0; i < 300; i++) await admin(`${tenant}/applications`, { id: `till${i}` })
 
+  const { items } = await admin(`${tenant}/applications?pageSize=1000`)
   const pages = { desktop: await logIn(ada), phone: await logIn(ada, { ...phone, colorScheme: 'dark' }) }
   for (const [name, page] of Object.entries(pages)) {
     await visit(page, `/${tenant}/authorities`)
     await see(page, 'Replaced: eu-west-1')
     await see(page, /expires in 3 years/)
-    await button(page, '302 more applications').waitFor()
+    await button(page, `${items.length - 8} more applications`).waitFor()
     await look(page, `signing-${name}`)
 
     const shops = page.getByRole('list', { name: 'Signed by shops' })
