@@ -1,5 +1,6 @@
 // Starts Chromium, and checks what must hold on every page.
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import axe from 'axe-core'
 import { chromium } from 'playwright-core'
@@ -62,9 +63,11 @@ export async function settled(page) {
 export async function visit(page, path) {
   await page.evaluate(async (path) => {
     const heading = document.querySelector('h1')
-    if (location.pathname === path) return
+    const from = location.pathname
+    if (from === path) return
     history.pushState({}, '', path)
-    while (heading?.isConnected) await new Promise(requestAnimationFrame)
+    // A redirect may lead back to the open screen.
+    while (heading?.isConnected && location.pathname !== from) await new Promise(requestAnimationFrame)
   }, path)
   await settled(page)
 }
@@ -172,4 +175,23 @@ export async function look(page, name) {
   const folder = process.env.CSM_SCREENSHOTS
   if (folder) await page.screenshot({ path: `${folder}/${name}.png` })
   await checkAccessible(page)
+}
+
+/** Saves a picture of the manual, and beside it the texts that it shows. test/harness/pictures takes them from there. */
+export async function savePicture(page, name) {
+  const path = `${process.env.CSM_SCREENSHOTS}/${name}`
+  await page.screenshot({ path: `${path}.png` })
+
+  const texts = await page.evaluate(() => {
+    const shown = []
+    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+    while (walker.nextNode()) {
+      const { parentElement, data } = walker.currentNode
+      if (!parentElement.checkVisibility()) continue
+      const { top, bottom } = parentElement.getBoundingClientRect()
+      if (bottom > 0 && top < innerHeight) shown.push(data.replace(/\s+/g, ' '))
+    }
+    return shown
+  })
+  writeFileSync(`${path}.txt`, texts.join('\n'))
 }
