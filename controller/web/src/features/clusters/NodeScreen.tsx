@@ -19,6 +19,9 @@ import { Moves } from './Moves'
 import { NodeActions } from './NodeActions'
 import { type Node, nodeStatus } from './summary'
 
+/** The API keeps its released words for a sound node, because scripts compare with them. */
+const plainWhy = (why: string) => why.replace(/^as it should be/, 'healthy')
+
 export default function NodeScreen() {
   const name = useScreenName()
   const cluster = ancestor(name, 'clusters')
@@ -31,7 +34,7 @@ export default function NodeScreen() {
       title={lastId(name)}
       parent={{ label: lastId(cluster), name: cluster }}
       status={status && <Status tone={status.tone}>{status.text}</Status>}
-      description={node && <Prose text={node.why} />}
+      description={node && <Prose text={plainWhy(node.why)} />}
       actions={
         node && (
           <>

@@ -1,1 +1,0 @@
-import{Kc as e,Ol as t,mt as n,xl as r}from"./index-iF3Kk4EY.js";var i=t(r(),1),a=e();function o({facts:e}){return a.jsx(`dl`,{className:n.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};

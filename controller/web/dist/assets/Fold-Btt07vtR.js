@@ -1,1 +1,0 @@
-import{Kc as e,Ol as t,fc as n,xl as r}from"./index-iF3Kk4EY.js";var i=t(r(),1),a=e();function o({title:e,children:t}){let[r,o]=i.useState(!1);return a.jsxs(`details`,{open:r,onToggle:({currentTarget:e})=>o(e.open),children:[a.jsx(`summary`,{children:e}),r&&a.jsx(n,{gap:`xs`,mt:`xs`,pl:4,mah:480,tabIndex:0,style:{overflowY:`auto`},children:t})]})}export{o as t};
