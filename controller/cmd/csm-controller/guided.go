@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"os"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
@@ -54,10 +53,10 @@ func (r *initRequest) initGuided(cmd *cobra.Command) error {
 }
 
 func (r *initRequest) requireAdminFile(cfg settings.Config) error {
-	if _, err := os.Stat(r.AdminOut); err == nil || !setup.Installed(cfg) {
+	if exists(r.AdminOut) || !setup.Installed(cfg) {
 		return nil
 	}
-	if _, err := os.Stat(datadir.Dir(cfg.DataDir).Path("admin-out")); err == nil { // initService moves it
+	if exists(datadir.Dir(cfg.DataDir).Path("admin-out")) { // initService moves it
 		return nil
 	}
 

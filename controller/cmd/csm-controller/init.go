@@ -132,7 +132,7 @@ func (r *initRequest) startService(cmd *cobra.Command, s *hostsetup.Service, cfg
 	if err := initService(cmd, s, cfg, r.InitOptions); err != nil {
 		return err
 	}
-	if _, err := os.Stat(r.AdminOut); err != nil || cli.Of(cmd).Machine() {
+	if !exists(r.AdminOut) || cli.Of(cmd).Machine() {
 		return nil
 	}
 
@@ -172,9 +172,14 @@ func refuseSecondSystem(cfg settings.Config, opt setup.InitOptions) error {
 	if err := datadir.Dir(cfg.DataDir).UndoInit(); err != nil {
 		return err
 	}
-	if _, err := os.Stat(opt.AdminOut); err != nil {
+	if !exists(opt.AdminOut) {
 		return nil
 	}
 	return fault.New(fault.Conflict, "data-missing", "%s holds no controller, but %s is left from an earlier init", cfg.DataDir, opt.AdminOut).
 		Do("mount the controller's volume there, or restore a backup; for a new system, remove %s and %s", opt.AdminOut, opt.RecoveryOut)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
