@@ -68,7 +68,7 @@ func (s Services) systemDeps() systemapi.Deps {
 	return systemapi.Deps{Env: s.Env, Members: s.Quorum, Keyring: s.Keyring, Fleet: s.Fleet, Grace: s.Grace, Health: s.health,
 		Pin: s.SystemCA.Pin, LastBackup: s.Backups.NewestUsable, Stopping: s.drain.Stopping, AgentAddresses: s.agentAddresses,
 		CapToken: s.Logins.CapToken, Identity: s.Identity.Leaf, Rollouts: s.Rollouts, Rotations: s.Rotations,
-		BackupTarget: s.Backups.Target, SharePlaces: datadir.Dir(s.Env.DataDir).SharePlaces(),
+		BackupTarget: s.Backups.Target, SigningIssuers: s.Authorities.SigningIssuers, SharePlaces: datadir.Dir(s.Env.DataDir).SharePlaces(),
 		Migrations: migration.Migrations{Store: s.Env.Store, Log: s.Env.Log, Clock: s.Env.Clock}}
 }
 

@@ -80,7 +80,7 @@ func (o Options) readFile() ([]byte, error) {
 		return nil, nil
 	case errors.Is(err, os.ErrNotExist):
 		return nil, fault.New(fault.Invalid, "no-config", "there is no configuration file %s", o.Path).
-			Do("write it (the README shows one), or name another with --config")
+			Do("write it (docs/reference/configuration.md), or name another with --config")
 	case errors.Is(err, errTooLarge):
 		return nil, fault.New(fault.Invalid, "bad-config", "%s is larger than %d bytes", o.Path, MaxFile).
 			Do("name the configuration file, not another")

@@ -61,7 +61,7 @@ func (r *initRequest) requireAdminFile(cfg settings.Config) error {
 	}
 
 	return fault.New(fault.Invalid, "admin-file", "this host holds a controller already, and %s is not here", r.AdminOut).
-		Do("name the administrator's file with --admin-out FILE")
+		Do("name the administrator's file with --admin-out FILE; if it has left this host, go on with `csm` where it is (docs/start/setup.md)")
 }
 
 func (r *initRequest) runGuide(cmd *cobra.Command, cfg settings.Config) error {

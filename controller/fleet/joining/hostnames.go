@@ -54,7 +54,7 @@ func (j *Joining) describeHost(ctx context.Context, c *clusterv1.JoinNode, s Joi
 // grant returns the names of a host's certificates. The connection proves only its source address, so the other addresses
 // that the host reports are left to `csm cluster keep-names`. It is pure.
 func (s Scope) grant(node string, source netip.Addr, i *agentv1.InstanceFacts) (names nodenames.Names, err error) {
-	const ownToken = "give this host a token of its own: `csm cluster join-command NODE --ip ADDRESS`"
+	const ownToken = "give this host a token of its own: `csm cluster join-command CLUSTER/NODE --ip ADDRESS`, with --mode manage to secure it"
 	used := []string{i.GetListenAddress(), i.GetBroadcastAddress(), i.GetRpcAddress(), i.GetBroadcastRpcAddress()}
 	hasSource := func(network string) bool {
 		prefix, err := netip.ParsePrefix(network)

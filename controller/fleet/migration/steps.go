@@ -101,11 +101,13 @@ func (r *run) isRestartOnTime(f facts, m *member) bool {
 	isRecent := func(ms int64) bool { return f.now.Sub(state.Time(ms)) < rollout.StalledAfter }
 
 	switch n := f.node(m.node); {
+	case !n.Connected && !f.isPod(m.node): // a host's agent outlives the restart, so its absence is a fault
+		return false
 	case m.Until != 0:
 		return isRecent(m.Until)
 	case f.isPod(m.node):
 		return r.isReplacing(f, m) && isRecent(r.Progress)
 	default: // a restart by hand, which the agent reports as failed after its timeout
-		return n.Connected && f.isRestarting(m)
+		return f.isRestarting(m)
 	}
 }

@@ -118,6 +118,13 @@ func TestAnotherNodeThatStopsDuringARunIsAProblem(t *testing.T) {
 	r.wantVerdict("Partly stopped", "1 of 3")
 }
 
+func TestAnAgentThatDiesDuringItsRestartIsAProblem(t *testing.T) {
+	r := restartingFirstNode(t, 3)
+	r.disconnect(r.nodes[0])
+
+	r.wantReported("agent-away", "n1")
+}
+
 func TestANodeThatDoesNotComeBackIsAProblem(t *testing.T) {
 	r := restartingFirstNode(t, 3)
 	r.w.Log.Clock.Advance(rollout.StalledAfter)

@@ -74,7 +74,8 @@ func (n *Node) memberProblems(m MemberStatus) (out []health.Condition) {
 	switch {
 	case m.State == string(members.Pending):
 		return []health.Condition{controllerPending.On(name, "%s waits for approval", m.Name).
-			Fix("compare its key "+m.KeyFingerprint+", then {}", "csm system approve "+m.Name+" --fingerprint ...")}
+			Fix("compare its key "+m.KeyFingerprint+" with its console, then {}; if it is not yours, `csm system remove "+m.Name+" --reason ...`",
+				"csm system approve "+m.Name+" --fingerprint ...")}
 	case !m.Reachable && n.excluded.Load() != nil: // the lost quorum explains it
 	case !m.Reachable:
 		away := time.Since(cmp.Or(n.contacts.get(m.ID).at, n.began))

@@ -74,7 +74,7 @@ func run(cmd *cobra.Command, f folder, port int, allInterfaces bool) error {
 	if err != nil {
 		return err
 	}
-	if f.inUse(cmd.Context()) {
+	if localadmin.IsServing(cmd.Context(), cfg) {
 		if isStopping(cmd, f, cfg) {
 			return fault.New(fault.Unavailable, "shutting-down", "the controller in %s is shutting down", f).Do("run this command again in a few seconds")
 		}

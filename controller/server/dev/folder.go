@@ -143,12 +143,6 @@ func (f folder) unwritable(err error) error {
 	return fault.Wrap(err, fault.Invalid, "no-folder", "cannot use %s", f).Do("name another folder with --dir")
 }
 
-// inUse reports whether a controller serves this folder now.
-func (f folder) inUse(ctx context.Context) bool {
-	c, err := (&net.Dialer{}).DialContext(ctx, "unix", filepath.Join(f.file("data"), "admin.sock"))
-	return err == nil && c.Close() == nil
-}
-
 // pin is the fingerprint of the system CA, which is the last certificate in the administrator's file.
 func (f folder) pin() (string, error) {
 	text, err := os.ReadFile(f.adminFile())

@@ -152,7 +152,7 @@ func (w *waitingRoom) announce(all []api.Controller) {
 		case statePending:
 			w.Say("\n%s asks to join from %s, in region %s.\n%s", name, ui.OneLine(c.Address), c.Region, w.howToApprove(name))
 		case stateApproved:
-			w.Say("%s is approved; waiting until it runs", name)
+			w.Say("waiting until %s runs", name)
 		case stateJoined:
 			w.Say("%s has joined", name)
 		}

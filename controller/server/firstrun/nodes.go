@@ -62,11 +62,16 @@ func (g *Guide) ensureCluster(name string) error {
 	}
 	if !slices.ContainsFunc(a.Issuers, func(i api.Issuer) bool { return i.Kind == "issuing" }) {
 		return fault.New(fault.Refused, "no-issuer", "the controllers run, but the cluster needs a CA that issues").
-			Do("install the CA root (docs/guides/company-ca.md), and run this command again")
+			Do("have the request signed, run `csm ca install root --chain FILE` (docs/guides/company-ca.md), and then this command again")
 	}
 
 	_, _, err = cli.Send(g.Session, op.CreateCluster(resource.Parent(name), api.CreateClusterRequest{ID: resource.Last(name), Authority: firstCA}))
-	return err
+	if err != nil {
+		return err
+	}
+
+	g.sayRow("cluster", "%s is created", resource.Last(name))
+	return nil
 }
 
 // csm returns a command line of csm for this system.

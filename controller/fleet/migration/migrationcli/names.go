@@ -64,7 +64,7 @@ func (x *securing) setNames(p api.MigrationPlan) error {
 
 // change is what the operator confirms. Nodes report their own addresses, so the consent covers them.
 func (x *securing) change(p api.MigrationPlan) cli.Change {
-	c := cli.Change{Verb: "secure", Name: x.cluster, Etag: p.PlanHash, Impact: withChangingClients(p)}
+	c := cli.Change{Verb: "secure", Name: x.cluster, Etag: p.PlanHash, Impact: namedImpact(p)}
 	for _, n := range x.names {
 		c.Etag += fmt.Sprintln(n.Node, n.All)
 	}

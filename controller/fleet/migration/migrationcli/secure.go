@@ -233,7 +233,7 @@ func (x *securing) resumeOrStart() (err error) {
 		}
 	}
 	if x.DryRun && len(p.Blockers) == 0 {
-		x.RepeatImpact(x.planText(p), withChangingClients(p))
+		x.RepeatImpact(x.planText(p), namedImpact(p))
 	}
 	x.out.warnOfManifest(x.Session)
 	if len(p.Blockers) > 0 && p.Blockers[0].Code == "migration-runs" {

@@ -49,28 +49,55 @@ func (x *securing) planText(p api.MigrationPlan) string {
 	return out.String()
 }
 
-// maxNamedClients keeps the impact and the question on one screen.
-const maxNamedClients = 5
+// maxNamed keeps the impact and the question on one screen.
+const maxNamed = 5
 
-// withChangingClients returns the plan's impact, with the addresses of the clients that must change.
-func withChangingClients(p api.MigrationPlan) *api.PlanImpact {
-	var addresses []string
+// namedImpact returns the plan's impact, with the nodes that need the operator's hands and the clients that must change.
+func namedImpact(p api.MigrationPlan) *api.PlanImpact {
+	if p.Impact == nil {
+		return nil
+	}
+
+	impact := *p.Impact
+	if nodes := nodesByHand(p.Passes, func(n api.PlannedNode) bool { return !n.ManageYaml && len(n.Changes) > 0 }); len(nodes) > 0 {
+		impact.Restarts += "; you edit " + nameFew(nodes)
+	}
+	if nodes := nodesByHand(p.Passes, func(n api.PlannedNode) bool { return !n.Hook && !n.NoRestart }); len(nodes) > 0 {
+		impact.Restarts += "; you restart " + nameFew(nodes)
+	}
+	if addresses := changingClients(p); len(addresses) > 0 {
+		impact.Clients += " (at " + nameFew(addresses) + "; the plan says how)"
+	}
+	return &impact
+}
+
+// nodesByHand leaves out pods, whose patches the plan explains.
+func nodesByHand(passes []api.PlannedPass, needsHands func(api.PlannedNode) bool) []string {
+	names := map[string]bool{}
+	for _, pass := range passes {
+		for _, n := range pass.Nodes {
+			if !n.Pod && needsHands(n) {
+				names[resource.Last(n.Node)] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+func changingClients(p api.MigrationPlan) (addresses []string) {
 	for _, c := range p.Secure.Clients {
 		if len(c.Needs) > 0 && !slices.Contains(addresses, c.Address) {
 			addresses = append(addresses, c.Address)
 		}
 	}
-	if p.Impact == nil || len(addresses) == 0 {
-		return p.Impact
-	}
+	return addresses
+}
 
-	impact := *p.Impact
-	impact.Clients += " (at " + strings.Join(addresses[:min(len(addresses), maxNamedClients)], ", ")
-	if more := len(addresses) - maxNamedClients; more > 0 {
-		impact.Clients += fmt.Sprintf(" and %d more", more)
+func nameFew(names []string) string {
+	if more := len(names) - maxNamed; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), more)
 	}
-	impact.Clients += "; the plan says how)"
-	return &impact
+	return strings.Join(names, ", ")
 }
 
 func (l *lines) addSection(title string, body *lines) {

@@ -17,8 +17,9 @@ var (
 	// ShareOnHost is reported by the controller that sees the file.
 	ShareOnHost = defineLack("recovery-share-on-host", health.Controller, "The recovery share still lies on a controller.")
 
-	noChannel      = defineLack("no-channel", health.System, "No working channel would tell a person of a fault of the controllers.")
+	noChannel      = defineLack("no-channel", health.System, "No channel would tell a person of a fault of the controllers, or each one is failing.")
 	backupsOnHost  = defineLack("backups-on-host", health.System, "Backups go to the controllers' own disks.")
+	noIssuer       = defineLack("no-regional-issuer", health.System, "A region has controllers, but no issuing CA of its own.")
 	fewControllers = defineLack("few-controllers", health.System, "The system has fewer than three controllers that can vote.")
 )
 
@@ -30,6 +31,9 @@ type Production struct {
 	IsUnpaged bool
 	// LocalBackups is the folder of backups, if it is on the controller's own disk.
 	LocalBackups string
+	// Unserved are the regions of controllers in which no CA issues. Authority is the ID of one that issues elsewhere.
+	Unserved  []string
+	Authority string
 	// Shares are conditions of the kind ShareOnHost.
 	Shares []health.Condition
 }
@@ -53,7 +57,11 @@ func (p Production) Lacks() (out []Finding) {
 	}
 	if p.LocalBackups != "" {
 		add(backupsOnHost.On("system", "backups stay on the controllers' own disks, in %s", p.LocalBackups).
-			Do("copy them elsewhere, mount a network share there, or use a bucket (docs/guides/backup.md)"))
+			Do("mount a network share there, or use a bucket (docs/guides/backup.md); CSM cannot see a copy that you make"))
+	}
+	for _, region := range p.Unserved {
+		add(noIssuer.On("system", "region %s has no issuing CA of its own", region).
+			Run("csm ca create-issuer " + p.Authority + " --region " + region))
 	}
 	if p.Voters < productionVoters {
 		add(fewControllers.On("system", "with fewer than %d controllers, the loss of one stops all renewals", productionVoters).

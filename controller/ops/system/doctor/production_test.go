@@ -19,6 +19,7 @@ func TestProductionLacksWhatItHasNotGot(t *testing.T) {
 		"complete": {doctor.Production{Voters: 3}, nil},
 		"after init": {doctor.Production{Voters: 3, IsUnpaged: true, LocalBackups: "/var/backups/csm", Shares: share},
 			[]string{"recovery-share-on-host", "no-channel", "backups-on-host"}},
+		"a new region":    {doctor.Production{Voters: 3, Unserved: []string{"us"}, Authority: "root"}, []string{"no-regional-issuer"}},
 		"two controllers": {doctor.Production{Voters: 2}, []string{"few-controllers"}},
 	} {
 		var got []string

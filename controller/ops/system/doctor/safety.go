@@ -53,7 +53,7 @@ func WhileSecuring(c health.Condition) health.Condition {
 	if !isSecureCommand(c.Command) {
 		return c
 	}
-	return c.Fix("let the securing finish; {} follows it", c.Command.Line)
+	return c.Fix("a securing has begun; {} follows it, or says what it needs", c.Command.Line)
 }
 
 func explainUnknown(c health.Condition, v safety.Verdict) health.Condition {

@@ -9,8 +9,10 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // productionLacks takes the shares that the other controllers have reported. It leaves out what it cannot read: the state's
@@ -23,6 +25,9 @@ func (d Deps) productionLacks(ctx context.Context, members []consensus.MemberSta
 		}
 	}
 
+	if issuers, _ := d.SigningIssuers(ctx); len(issuers) > 0 {
+		p.Unserved, p.Authority = unservedRegions(members, issuers), resource.Last(issuers[0].Authority)
+	}
 	if isPaged, err := notify.WouldPage(ctx, d.Env.Store, health.CheckFailed, "system"); err == nil {
 		p.IsUnpaged = !isPaged
 	}
@@ -33,6 +38,20 @@ func (d Deps) productionLacks(ctx context.Context, members []consensus.MemberSta
 		p.LocalBackups = folder
 	}
 	return p.Lacks()
+}
+
+func unservedRegions(members []consensus.MemberStatus, issuers []authority.Issuer) (regions []string) {
+	known := map[string]bool{}
+	for _, i := range issuers {
+		known[i.Region] = true
+	}
+
+	for _, m := range members {
+		if !known[m.Region] && m.State != "pending" {
+			regions, known[m.Region] = append(regions, m.Region), true
+		}
+	}
+	return regions
 }
 
 // shareConditions looks for the recovery share where init writes it. The package's service cannot see into home folders.

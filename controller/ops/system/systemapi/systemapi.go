@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -37,6 +38,8 @@ type Deps struct {
 	LastBackup func(ctx context.Context) (backup.Backup, error)
 	// BackupTarget returns where backups go.
 	BackupTarget func(ctx context.Context) (backup.Target, error)
+	// SigningIssuers returns the issuing CAs that sign now.
+	SigningIssuers func(ctx context.Context) ([]authority.Issuer, error)
 	// SharePlaces are the files on this host that may be the recovery share.
 	SharePlaces []string
 	// Stopping reports whether this controller is shutting down, which makes it unready.
