@@ -187,6 +187,10 @@ func (r *joinRequest) ask(cmd *cobra.Command, cfg settings.Config, token string)
 		opt.Token = string(first)
 		res, err = setup.Join(ctx, cfg, opt)
 	}
+	if fault.HasReason(err, "token-used") { // the controllers store their remedy, so its words cannot change
+		f := fault.From(err)
+		return joinResult{}, f.Do("%s: repeat init on the first controller, or run `csm system join-command`", f.Remedy)
+	}
 	if pending && r.noWait {
 		return joinResult{JoinResult: res}, nil
 	}

@@ -145,7 +145,7 @@ func requestAdmission(a *state.Apply, c *clusterv1.RequestAdmission) (*clusterv1
 	}
 	if used >= uses {
 		return nil, fault.New(fault.Refused, "token-used", "the join token %s is used up, by another key", t.ID).
-			Do("if nobody of yours used it, remove the controller that did (`csm system controllers`); then repeat init, or run `csm system join-command`")
+			Do("if nobody of yours used it, remove the controller that did (`csm system controllers`); then make a new token")
 	}
 	if a.Now.UnixMilli() > expires {
 		return nil, fault.New(fault.Refused, "token-expired", "the join token %s expired at %s", t.ID,
