@@ -62,7 +62,13 @@ func RefreshClients(s *cli.Session, cluster string) {
 		return
 	}
 
-	_, _, _ = awaitAnswers(s, cluster, asked.Look, refreshFor) // the plan names each agent that is missing
+	v, _, err := awaitAnswers(s, cluster, asked.Look, refreshFor)
+	if err != nil || s.Machine() { // the plan reports a controller that fails
+		return
+	}
+	if !allAnswered(v, asked.Look) {
+		s.Say("note: not every agent has listed its clients within %s, so the plan may miss a recent one", refreshFor)
+	}
 }
 
 func awaitAnswers(s *cli.Session, cluster string, look int, limit time.Duration) (api.RingHealth, json.RawMessage, error) {

@@ -18,6 +18,10 @@ func (g *Guide) sayLoginLink() error {
 	}
 
 	name := resource.Last(me.Name)
+	if f := g.Cmd.Flags().Lookup("admin"); f.Changed && f.Value.String() != name {
+		g.Say("warning: --admin has no effect, because the administrator %s exists; `csm-controller admin add NAME` adds another", name)
+	}
+
 	link, err := LoginLink(g.Session, api.CreateUserRequest{Username: name, Temporary: true}, time.Hour)
 	if err != nil {
 		return err
