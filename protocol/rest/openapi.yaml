@@ -15608,6 +15608,9 @@ components:
           description: rows of the whole report; the table and the chart hold at most 100
           format: int64
           type: integer
+        truncated:
+          description: more rows match than limit allows; total, counts and sums leave them out
+          type: boolean
       required:
         - table
         - total
@@ -43184,6 +43187,17 @@ paths:
           schema:
             maxLength: 10
             type: string
+        - description: 'stop after so many matching rows; default: read all, which takes longer'
+          example: 200
+          explode: false
+          in: query
+          name: limit
+          schema:
+            examples:
+              - 200
+            format: int64
+            minimum: 0
+            type: integer
       responses:
         "200":
           content:

@@ -133,10 +133,12 @@ type ReportPreview struct {
 	Table document.ReportTable  `json:"table"`
 	Chart *document.ReportChart `json:"chart,omitempty"`
 	Total int                   `json:"total" doc:"rows of the whole report; the table and the chart hold at most 100"`
+
+	Truncated bool `json:"truncated,omitempty" doc:"more rows match than limit allows; total, counts and sums leave them out"`
 }
 
-// Preview runs a definition with the caller's rights.
-func (s *Reports) Preview(ctx context.Context, tenant string, d content.ReportDefinition) (p ReportPreview, err error) {
+// Preview runs a definition with the caller's rights. It reads at most limit matching rows, or all if limit is 0.
+func (s *Reports) Preview(ctx context.Context, tenant string, d content.ReportDefinition, limit int) (p ReportPreview, err error) {
 	q, err := content.Compile(d, s.Clock.Now())
 	if err != nil {
 		return p, err
@@ -144,12 +146,13 @@ func (s *Reports) Preview(ctx context.Context, tenant string, d content.ReportDe
 	if err := authorizeAll(ctx, tenant, q.Permission()); err != nil {
 		return p, err
 	}
+	q.Limit = limit
 	built, err := q.Build(ctx, s.reader(tenant))
 	if err != nil {
 		return p, err
 	}
 	section := built.Sections[0]
-	p = ReportPreview{Table: *section.Table, Chart: section.Chart, Total: len(section.Table.Rows)}
+	p = ReportPreview{Table: *section.Table, Chart: section.Chart, Total: len(section.Table.Rows), Truncated: q.IsTruncated}
 	shown := min(p.Total, previewRows)
 	p.Table.Rows = slices.Clone(p.Table.Rows[:shown])
 	if c := p.Chart; c != nil {

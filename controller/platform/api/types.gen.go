@@ -3389,9 +3389,10 @@ type ReportOptions struct {
 }
 
 type ReportPreview struct {
-	Chart *ReportChart `json:"chart,omitzero"`
-	Table ReportTable  `json:"table"`
-	Total int          `json:"total"` // rows of the whole report; the table and the chart hold at most 100
+	Chart     *ReportChart `json:"chart,omitzero"`
+	Table     ReportTable  `json:"table"`
+	Total     int          `json:"total"`              // rows of the whole report; the table and the chart hold at most 100
+	Truncated bool         `json:"truncated,omitzero"` // more rows match than limit allows; total, counts and sums leave them out
 }
 
 type ReportSchedule struct {

@@ -18,7 +18,7 @@ import (
 type route struct {
 	// path has no "/v1/", and has its parameters in braces.
 	path string
-	// query has the required parameters.
+	// query has the parameters that are sent.
 	query url.Values
 }
 
@@ -41,7 +41,7 @@ type openAPI struct {
 	}
 }
 
-// routes gives a required parameter its example, or else 1.
+// routes gives a required parameter its example, or else 1. It also sets a limit that has an example, as the browser does.
 func (d openAPI) routes() (all []route) {
 	for _, full := range slices.Sorted(maps.Keys(d.Paths)) {
 		get := d.Paths[full].Get
@@ -55,7 +55,8 @@ func (d openAPI) routes() (all []route) {
 			if p.Ref != "" {
 				p = d.Components.Parameters[path.Base(p.Ref)]
 			}
-			if p.In == "query" && p.Required {
+			isLimit := p.Name == "limit" && len(p.Schema.Examples) > 0
+			if p.In == "query" && (p.Required || isLimit) {
 				r.query.Set(p.Name, fmt.Sprint(append(p.Schema.Examples, 1)[0]))
 			}
 		}

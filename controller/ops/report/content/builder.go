@@ -3,6 +3,7 @@ package content
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -32,6 +33,11 @@ type Query struct {
 	// columns, group and sum are indexes of fields. The last two are -1 if they are not set.
 	columns    []int
 	group, sum int
+
+	// Limit ends the query after so many matching rows of the source. 0 is no limit.
+	Limit int
+	// IsTruncated is true after a Build that left out a matching row because of Limit.
+	IsTruncated bool
 }
 
 // Compile checks a definition. Times in its filter count from now.
@@ -100,13 +106,26 @@ func (q *Query) Build(ctx context.Context, r Reader) (*document.Document, error)
 		Sections: []document.ReportSection{s}}, err
 }
 
+var errLimitReached = errors.New("the limit is reached")
+
 func (q *Query) each(ctx context.Context, r Reader, visit func(row []any) error) error {
-	return q.source.each(r, ctx, func(row []any) error {
+	visited := 0
+	err := q.source.each(r, ctx, func(row []any) error {
 		if !q.matches(row) {
 			return nil
 		}
+		if q.Limit > 0 && visited == q.Limit {
+			return errLimitReached
+		}
+
+		visited++
 		return visit(row)
 	})
+
+	if q.IsTruncated = errors.Is(err, errLimitReached); q.IsTruncated {
+		return nil
+	}
+	return err
 }
 
 func (q *Query) list(ctx context.Context, r Reader, s *document.ReportSection) error {

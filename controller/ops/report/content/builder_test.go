@@ -118,3 +118,26 @@ func TestADefinitionThatCannotMeanAnythingIsRefused(t *testing.T) {
 		t.Errorf("an unknown source: got %v", err)
 	}
 }
+
+func TestALimitEndsAQueryAndSaysWhetherRowsAreMissing(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	for _, c := range []struct {
+		limit       int
+		want        string
+		isTruncated bool
+	}{{1, "db 1", true}, {2, "db 1, db 2", false}, {0, "db 1, db 2", false}} {
+		q, err := Compile(ReportDefinition{Source: "certificates", Filter: "subject:db"}, f.Now)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		q.Limit = c.limit
+		if got := f.must(q.Build(t.Context(), f.Reader)).rows("", 1); got != c.want {
+			t.Errorf("limit %d: got %q, want %q", c.limit, got, c.want)
+		}
+		if q.IsTruncated != c.isTruncated {
+			t.Errorf("limit %d: got truncated %t, want %t", c.limit, q.IsTruncated, c.isTruncated)
+		}
+	}
+}

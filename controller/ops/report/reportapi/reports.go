@@ -93,12 +93,13 @@ func (s *api) preview(ctx context.Context, in *struct {
 	GroupBy string   `query:"groupBy" maxLength:"40"`
 	Sum     string   `query:"sum" maxLength:"40"`
 	Chart   string   `query:"chart" maxLength:"10"`
+	Limit   int      `query:"limit" minimum:"0" example:"200" doc:"stop after so many matching rows; default: read all, which takes longer"`
 }) (*rest.Body[report.ReportPreview], error) {
 	if err := s.checkTenant(ctx, in.Tenant); err != nil {
 		return nil, err
 	}
 	p, err := s.reports.Preview(ctx, in.Tenant, content.ReportDefinition{Source: in.Source, Filter: in.Filter, Columns: in.Columns,
-		GroupBy: in.GroupBy, Sum: in.Sum, Chart: in.Chart})
+		GroupBy: in.GroupBy, Sum: in.Sum, Chart: in.Chart}, in.Limit)
 	return &rest.Body[report.ReportPreview]{Body: p}, err
 }
 

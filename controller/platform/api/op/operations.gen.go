@@ -2328,6 +2328,7 @@ type PreviewReportQuery struct {
 	GroupBy string   `query:"groupBy"`
 	Sum     string   `query:"sum"`
 	Chart   string   `query:"chart"`
+	Limit   int      `query:"limit"`
 }
 
 // PreviewReport: Show the first rows of a report without saving it.

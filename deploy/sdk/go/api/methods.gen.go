@@ -2219,7 +2219,7 @@ func (m Methods) SaveReport(ctx context.Context, tenant, report string, body Rep
 	return callJSON[Report](ctx, m, "POST", fillPath("/v1/tenants/%s/reports/%s:set", tenant, report), body, opts)
 }
 
-// PreviewReport: Show the first rows of a report without saving it. For option.Query: source (required), columns, groupBy, sum, chart.
+// PreviewReport: Show the first rows of a report without saving it. For option.Query: source (required), columns, groupBy, sum, chart, limit.
 func (m Methods) PreviewReport(ctx context.Context, tenant string, opts ...option.Option) (*ReportPreview, error) {
 	return callJSON[ReportPreview](ctx, m, "GET", fillPath("/v1/tenants/%s/reports:preview", tenant), nil, opts)
 }

@@ -43,13 +43,15 @@ interface Props {
 }
 
 const shownRows = 10
+// Counting every row of a large tenant takes seconds. Only groups need that.
+const countedRows = 200
 
 function Preview({ tenant, definition }: { tenant: string; definition: Definition }) {
   const [{ title: _, ...query }] = useDebouncedValue(definition, 400)
-  const preview = useRead(api.previewReport, tenant, { query })
+  const preview = useRead(api.previewReport, tenant, { query: { ...query, limit: query.groupBy ? undefined : countedRows } })
   return (
     <Loaded query={preview}>
-      {({ table, chart, total }) => (
+      {({ table, chart, total, truncated }) => (
         <Stack gap="xs">
           {chart && total > 0 && (
             <Chart
@@ -71,7 +73,7 @@ function Preview({ tenant, definition }: { tenant: string; definition: Definitio
             )}
           />
           <Note>
-            {Math.min(total, shownRows)} of {total} rows
+            {Math.min(total, shownRows)} of {truncated ? `more than ${total}` : total} rows
           </Note>
         </Stack>
       )}
