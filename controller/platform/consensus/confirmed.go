@@ -92,6 +92,17 @@ func isFollowed(leader string, voters []*clusterv1.PingResponse) bool {
 	return followers > len(voters)/2
 }
 
+// withoutStalled treats a voter whose disk hangs as silent. It still answers pings, but stores no entry.
+func withoutStalled(voters []*clusterv1.PingResponse) []*clusterv1.PingResponse {
+	voters = slices.Clone(voters)
+	for i, a := range voters {
+		if a.GetDiskStalled() {
+			voters[i] = nil
+		}
+	}
+	return voters
+}
+
 // judgeWrites needs the status with its leader and members.
 func (n *Node) judgeWrites(s Status) Writes {
 	var voters []*clusterv1.PingResponse
@@ -108,6 +119,8 @@ func (n *Node) judgeWrites(s Status) Writes {
 		return WritesUnknown
 	case n.leaderDiskRefuses():
 		return WritesImpossible
+	case !isFollowed(s.Leader, withoutStalled(voters)):
+		return WritesUnknown
 	case n.clockWrong() != nil: // the leader may refuse to date writes
 		return WritesUnknown
 	}

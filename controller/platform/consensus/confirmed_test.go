@@ -33,6 +33,9 @@ func TestWritesArePossibleOnlyUnderALeaderThatAMajorityFollows(t *testing.T) {
 	voter := func(name, leader string, term uint64) *clusterv1.PingResponse {
 		return &clusterv1.PingResponse{Name: name, Leader: leader, Term: term}
 	}
+	stalled := func(name string) *clusterv1.PingResponse {
+		return &clusterv1.PingResponse{Name: name, Leader: "a", Term: 4, DiskStalled: true}
+	}
 
 	for name, tc := range map[string]struct {
 		voters answers
@@ -44,8 +47,11 @@ func TestWritesArePossibleOnlyUnderALeaderThatAMajorityFollows(t *testing.T) {
 		"the leader does not answer": {answers{nil, voter("b", "a", 4), voter("c", "a", 4)}, false},
 		"the leader was replaced":    {answers{voter("a", "a", 4), voter("b", "b", 5), voter("c", "b", 5)}, false},
 		"the leader stepped down":    {answers{voter("a", "", 4), voter("b", "a", 4), voter("c", "a", 4)}, false},
+		"the leader's disk hangs":    {answers{stalled("a"), voter("b", "a", 4), voter("c", "a", 4)}, false},
+		"one follower's disk hangs":  {answers{voter("a", "a", 4), stalled("b"), voter("c", "a", 4)}, true},
+		"both followers' disks hang": {answers{voter("a", "a", 4), stalled("b"), stalled("c")}, false},
 	} {
-		if got := isFollowed("a", tc.voters); got != tc.want {
+		if got := isFollowed("a", withoutStalled(tc.voters)); got != tc.want {
 			t.Errorf("%s: got %t, want %t", name, got, tc.want)
 		}
 	}

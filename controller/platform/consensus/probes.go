@@ -78,7 +78,8 @@ func (n *Node) self() *clusterv1.PingResponse {
 		Version: n.cfg.Version, FeatureLevel: n.cfg.FeatureLevel, Applied: n.store.Applied(), Term: n.raft.CurrentTerm(),
 		Role: strings.ToLower(n.raft.State().String()), Leader: n.Leader(), LastContactMs: -1,
 		DiskFree: float64(n.free.Load()) / 1e6, Trusts: n.trusts(), Schema: n.knownSchema(), SchemaProblem: n.schemaProblemHere(),
-		SchemaSince: n.schemaSince(), DiskFreeBytes: n.freeBytes.Load(), Duties: n.duties()}
+		SchemaSince: n.schemaSince(), DiskFreeBytes: n.freeBytes.Load(), Duties: n.duties(),
+		DiskStalled: n.dog.LastStall().Ongoing()}
 	r.LastLogIndex = n.raft.LastIndex()
 	r.LastLogTerm = n.lastTerm()
 	if n.IsLeader() {

@@ -383,7 +383,9 @@ type PingResponse struct {
 	// Bytes that it may still write under its data folder.
 	DiskFreeBytes uint64 `protobuf:"varint,791,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
 	// What it does for its region; absent from programs that do not tell.
-	Duties        *Duties `protobuf:"bytes,780,opt,name=duties,proto3" json:"duties,omitempty"`
+	Duties *Duties `protobuf:"bytes,780,opt,name=duties,proto3" json:"duties,omitempty"`
+	// A write to its disk has made no progress for some seconds.
+	DiskStalled   bool `protobuf:"varint,1200,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -556,6 +558,13 @@ func (x *PingResponse) GetDuties() *Duties {
 		return x.Duties
 	}
 	return nil
+}
+
+func (x *PingResponse) GetDiskStalled() bool {
+	if x != nil {
+		return x.DiskStalled
+	}
+	return false
 }
 
 type TicksRequest struct {
@@ -1058,7 +1067,7 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\"0\n" +
 	"\vPingRequest\x12!\n" +
-	"\aaddress\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x85\x02R\aaddress\"\xe7\x05\n" +
+	"\aaddress\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x85\x02R\aaddress\"\x8b\x06\n" +
 	"\fPingResponse\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04name\x12\x16\n" +
 	"\x02id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x02id\x12%\n" +
@@ -1081,7 +1090,8 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\x0eschema_problem\x18\x8e\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\rschemaProblem\x12>\n" +
 	"\fschema_since\x18\x96\x06 \x01(\v2\x1a.google.protobuf.TimestampR\vschemaSince\x12'\n" +
 	"\x0fdisk_free_bytes\x18\x97\x06 \x01(\x04R\rdiskFreeBytes\x12/\n" +
-	"\x06duties\x18\x8c\x06 \x01(\v2\x16.csm.cluster.v1.DutiesR\x06duties\"\x0e\n" +
+	"\x06duties\x18\x8c\x06 \x01(\v2\x16.csm.cluster.v1.DutiesR\x06duties\x12\"\n" +
+	"\fdisk_stalled\x18\xb0\t \x01(\bR\vdiskStalled\"\x0e\n" +
 	"\fTicksRequest\"=\n" +
 	"\rTicksResponse\x12\x18\n" +
 	"\aapplied\x18\x01 \x01(\x04R\aapplied\x12\x12\n" +
