@@ -26,7 +26,7 @@ func (c Cluster) Losses(earlier map[string][]string) map[string][]string {
 			}
 		}
 
-		if c.hasLostPorts(n, slices.Contains(earlier[n.Name], PortsClosed)) {
+		if c.hasLostPorts(n, required, slices.Contains(earlier[n.Name], PortsClosed)) {
 			losses[n.Name] = append(losses[n.Name], PortsClosed)
 		}
 	}
@@ -37,8 +37,7 @@ func (c Cluster) Losses(earlier map[string][]string) map[string][]string {
 const PortsClosed = "closed-ports"
 
 // hasLostPorts keeps an earlier loss while the node's ports are unknown.
-func (c Cluster) hasLostPorts(n Node, earlier bool) bool {
-	required := c.Required()
+func (c Cluster) hasLostPorts(n Node, required []string, earlier bool) bool {
 	isOpened := func(p port) bool { return n.kindOf(p, required) == portOpened && c.Declared.acceptance(p) == nil }
 	if slices.ContainsFunc(n.ports(), isOpened) {
 		return true

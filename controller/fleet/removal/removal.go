@@ -5,7 +5,6 @@ package removal
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -90,21 +89,20 @@ var hostIDs = derived.List[hostID]{Name: "host IDs", Child: func(h *hostID) stri
 // Update compares the peers' views with the known nodes and updates the proposed removals. by is the node that just
 // reported. If it sees every node and no removal is proposed, the other views are not read.
 func Update(a *state.Apply, cluster, by string) error {
-	nodes, err := hostIDs.Of(a.Context(), a.Querier(), cluster)
-	if err != nil {
-		return err
-	}
 	known := map[string]bool{}
 	old, err := List(a.Context(), a.Querier(), cluster)
 	if err != nil {
 		return err
 	}
 	if len(old) == 0 {
-		v, err := ring.ViewOf(a.Context(), a.Querier(), by)
-		isUnseen := func(n hostID) bool { return v == nil || !v.Sees(n.id) }
-		if err != nil || !slices.ContainsFunc(nodes, isUnseen) {
+		if lacks, err := lacksAnyNode(a, cluster, by); err != nil || !lacks {
 			return err
 		}
+	}
+
+	nodes, err := hostIDs.Of(a.Context(), a.Querier(), cluster)
+	if err != nil {
+		return err
 	}
 	hosts := make(map[string]string, len(nodes))
 	for _, n := range nodes {
@@ -138,6 +136,15 @@ func Update(a *state.Apply, cluster, by string) error {
 		}
 	}
 	return announce(a, cluster, said)
+}
+
+// lacksAnyNode reports whether the view of the node by lacks one of the cluster's nodes.
+func lacksAnyNode(a *state.Apply, cluster, by string) (bool, error) {
+	v, err := ring.ViewOf(a.Context(), a.Querier(), by)
+	if err != nil {
+		return false, err
+	}
+	return hostIDs.Any(a.Context(), a.Querier(), cluster, func(n hostID) bool { return v == nil || !v.Sees(n.id) })
 }
 
 // announce raises one alarm for all new proposals of a command.

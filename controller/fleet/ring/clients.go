@@ -2,7 +2,6 @@ package ring
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -16,7 +15,6 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Limits on stored clients. Each node keeps its newest maxClientsPerNode, for at most clientKept after they were last seen.
@@ -164,54 +162,6 @@ func freshUnseen(f *agentv1.ClientFacts) string {
 	return f.FreshUnseen
 }
 
-// clientKey identifies a client.
-type clientKey struct {
-	address, user, driver, version, tls string
-	protocol                            int
-}
-
-// clientRow is one node's record of one client.
-type clientRow struct {
-	clientKey
-	ClientSight
-	first time.Time
-}
-
-// clientRows groups the rows by node. A driver connects to every node, so there can be hundreds of rows for each.
-var (
-	clientRows    = clientRowsWhere("clients", `1`)
-	plaintextRows = clientRowsWhere("plaintext clients", `tls = ''`)
-)
-
-func clientRowsWhere(name, condition string) derived.List[[]clientRow] {
-	return derived.List[[]clientRow]{
-		Name: name,
-		From: map[string]string{"clients_seen": "node"},
-		Read: func(ctx context.Context, q state.Querier, first, last string) ([][]clientRow, error) {
-			return selectClientRows(ctx, q, first, last, condition)
-		},
-		Child: func(rows *[]clientRow) string { return (*rows)[0].Node },
-	}
-}
-
-func selectClientRows(ctx context.Context, q state.Querier, first, last, condition string) (out [][]clientRow, err error) {
-	cluster := resource.Cluster(resource.Segment(first, "tenants"), resource.Segment(first, "clusters"))
-	_, err = state.Collect(ctx, q, func(r state.Scanner) (none struct{}, err error) {
-		var x clientRow
-		var since, until int64
-		err = r.Scan(&x.Node, &x.address, &x.user, &x.driver, &x.version, &x.tls, &x.protocol, &x.Connections, &since, &until, &x.FreshLeaf)
-		x.first, x.Last = state.Time(since), state.Time(until)
-		if len(out) == 0 || out[len(out)-1][0].Node != x.Node {
-			out = append(out, nil)
-		}
-		out[len(out)-1] = append(out[len(out)-1], x)
-		return none, err
-	}, `SELECT node, address, user, driver, driver_version, tls, protocol, connections, first_ms, last_ms, fresh_leaf FROM clients_seen
-		WHERE cluster = ? AND node BETWEEN ? AND ? AND `+condition+` ORDER BY node, address, user, driver, driver_version, tls, protocol`,
-		cluster, first, last)
-	return out, err
-}
-
 var clientLooks = derived.List[Look]{Name: "looks for clients", Read: readClientLooks, Child: func(l *Look) string { return l.Node },
 	From: map[string]string{"nodes": "name", "clients_looked": "node", "client_lists": "node"}}
 
@@ -256,45 +206,4 @@ func PlaintextClients(ctx context.Context, q state.Querier, cluster string) (See
 
 	looks, err := clientLooks.Of(ctx, q, cluster)
 	return SeenClients{Clients: joinClients(nodes, looks), Looks: looks}, err
-}
-
-// joinClients merges the nodes' records of each client. It is pure.
-func joinClients(nodes [][]clientRow, looks []Look) (out []Client) {
-	at := map[clientKey]int{}
-	for _, rows := range nodes {
-		var look Look
-		if i, found := slices.BinarySearchFunc(looks, rows[0].Node, func(l Look, node string) int { return cmp.Compare(l.Node, node) }); found {
-			look = looks[i]
-		}
-
-		for _, x := range rows {
-			if x.Last.Equal(look.listed) {
-				x.Last = look.confirmed
-			}
-
-			i, ok := at[x.clientKey]
-			if !ok {
-				i = len(out)
-				at[x.clientKey] = i
-				out = append(out, Client{Address: x.address, User: x.user, Driver: x.driver, DriverVersion: x.version,
-					TLS: x.tls, Protocol: x.protocol, First: x.first})
-			}
-			c := &out[i]
-			c.Connections += x.Connections
-			c.Nodes, c.Sights = append(c.Nodes, x.Node), append(c.Sights, x.ClientSight)
-			if x.first.Before(c.First) {
-				c.First = x.first
-			}
-			if x.Last.After(c.Last) {
-				c.Last = x.Last
-			}
-		}
-	}
-	slices.SortFunc(out, func(a, b Client) int {
-		return cmp.Or(cmp.Compare(state.Flag(a.TLS != ""), state.Flag(b.TLS != "")), b.Last.Compare(a.Last),
-			cmp.Compare(a.Address, b.Address), cmp.Compare(a.User, b.User),
-			cmp.Compare(a.Driver, b.Driver), cmp.Compare(a.DriverVersion, b.DriverVersion), cmp.Compare(a.TLS, b.TLS),
-			cmp.Compare(a.Protocol, b.Protocol))
-	})
-	return out
 }

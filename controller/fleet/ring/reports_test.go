@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 	"time"
+	"unique"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -218,8 +219,11 @@ func TestAClientWithoutAnAddressIsLeftOut(t *testing.T) {
 }
 
 func TestAClientWasFirstSeenWhenAnyNodeSawIt(t *testing.T) {
-	early, late := time.Unix(100, 0), time.Unix(200, 0)
-	joined := joinClients([][]clientRow{{{first: late}}, {{first: early}}}, nil)
+	early, late := time.Unix(100, 0).UTC(), time.Unix(200, 0).UTC()
+	seen := func(first time.Time) nodeClients {
+		return nodeClients{rows: []clientRow{{key: unique.Make(clientKey{}), firstMs: first.UnixMilli()}}}
+	}
+	joined := joinClients([]nodeClients{seen(late), seen(early)}, nil)
 
 	expect(t, "first", joined[0].First, early)
 }

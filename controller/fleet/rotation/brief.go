@@ -163,13 +163,19 @@ func (g Gates) isNotable(r row, m Member) bool {
 
 // clientMarks marks the nodes that may have a client in View.Seen. It is pure.
 func (r row) clientMarks(all ring.SeenClients, bundles []bundle.Bundle, speak map[string]bool) (marks []derived.Mark) {
+	since, isMarked := r.created.Add(-seenWindow), map[string]bool{}
 	for _, c := range withoutBundles(all.Clients, bundles) {
 		for _, x := range c.Sights {
-			if c.TLS != "" && !x.Last.Before(r.created.Add(-seenWindow)) {
+			if isMarked[x.Node] {
+				continue
+			}
+			if c.TLS != "" && !x.Last.Before(since) {
+				isMarked[x.Node] = true
 				marks = append(marks, derived.Mark{Label: exceptSeen, Child: x.Node})
 			}
 		}
 	}
+
 	if unseen := unseenClients(all.Looks, speak); unseen != nil {
 		for _, node := range unseen.Nodes {
 			marks = append(marks, derived.Mark{Label: exceptUnseen, Child: node})

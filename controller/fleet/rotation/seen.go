@@ -132,6 +132,7 @@ func (s *viewLoader) mergeSightings(clients []ring.Client, named map[string]bool
 			out = append(out, Seen{Client: Client{Name: id, Named: named[id] || named[exceptSeen]}})
 		}
 		before := slices.Sorted(slices.Values(out[i].Nodes))
+		out[i].Nodes = slices.Grow(out[i].Nodes, len(c.Sights))
 		for _, x := range c.Sights {
 			if _, listed := slices.BinarySearch(before, x.Node); !listed && !x.Last.Before(since) {
 				out[i].Nodes = append(out[i].Nodes, x.Node)
@@ -182,11 +183,11 @@ func (s *viewLoader) describeSeen(c ring.Client, nodes []string) (stored string,
 }
 
 func shortNameList(nodes []string) string {
-	names := make([]string, len(nodes))
-	for i, n := range nodes {
-		names[i] = shortName(n)
+	names := firstOf(slices.Clone(nodes), 3)
+	for i := range min(len(nodes), 3) {
+		names[i] = shortName(names[i])
 	}
-	return strings.Join(firstOf(names, 3), ", ")
+	return strings.Join(names, ", ")
 }
 
 // unseenClients returns one entry that stands for the clients of all nodes that cannot list their clients, or cannot
@@ -291,21 +292,25 @@ func chooseCanary(v View, lacking []string) string {
 	if len(canaryGate(v, "")) == 0 {
 		return ""
 	}
+
+	weights := map[string]int{}
+	for _, x := range v.awaitedClients("") {
+		weight := 2
+		if x.Name == exceptUnseen {
+			weight = -1
+		}
+		for _, n := range x.Nodes {
+			weights[n] += weight
+		}
+	}
+
 	best, most := "", -1
 	for _, n := range lacking {
 		if n == v.Canary {
 			return n
 		}
-		clients := 0
-		for _, x := range v.awaitedClients(n) {
-			if x.Name != exceptUnseen {
-				clients += 2
-			} else {
-				clients--
-			}
-		}
-		if best == "" || clients > most {
-			best, most = n, clients
+		if best == "" || weights[n] > most {
+			best, most = n, weights[n]
 		}
 	}
 	return best

@@ -173,10 +173,11 @@ func (v View) ordersFor(m Member, stage ring.LinkStage, racks map[rack][][]byte)
 // peersToRedial returns one peer of each data centre to which m has an encrypted link. It prefers other racks, because the members
 // of its own redial at the same time.
 func (v View) peersToRedial(m Member) (peers []Member) {
-	byDatacenter := map[string][]Member{}
-	for _, p := range v.Members {
+	byDatacenter := map[string][]*Member{}
+	for i := range v.Members {
+		p := &v.Members[i]
 		isServing := p.Up && p.State == "normal" && p.Address != ""
-		if isServing && p.Node != m.Node && m.encryptsTo(p) {
+		if isServing && p.Node != m.Node && m.encryptsTo(*p) {
 			byDatacenter[p.Datacenter] = append(byDatacenter[p.Datacenter], p)
 		}
 	}
@@ -184,10 +185,10 @@ func (v View) peersToRedial(m Member) (peers []Member) {
 	position := slices.IndexFunc(v.Members, func(p Member) bool { return p.Node == m.Node })
 	for _, name := range slices.Sorted(maps.Keys(byDatacenter)) {
 		all := byDatacenter[name]
-		if others := slices.DeleteFunc(slices.Clone(all), func(p Member) bool { return p.rack() == m.rack() }); len(others) > 0 {
+		if others := slices.DeleteFunc(slices.Clone(all), func(p *Member) bool { return p.rack() == m.rack() }); len(others) > 0 {
 			all = others
 		}
-		peers = append(peers, all[position%len(all)])
+		peers = append(peers, *all[position%len(all)])
 	}
 	return peers
 }

@@ -42,6 +42,12 @@ func (d List[T]) Of(ctx context.Context, q sqlconn.Querier, parent string) ([]T,
 	return out, err
 }
 
+// Any reports whether a value of any child matches, also in an Excerpt. Unlike Of, it does not copy the list.
+func (d List[T]) Any(ctx context.Context, q sqlconn.Querier, parent string, matches func(T) bool) (bool, error) {
+	values, _, err := d.current(ctx, Whole(q), parent)
+	return slices.ContainsFunc(values, matches), err
+}
+
 func (d List[T]) version(ctx context.Context, q sqlconn.Querier, parent string) (uint64, error) {
 	_, version, err := d.current(ctx, q, parent)
 	return version, err
