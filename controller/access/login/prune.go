@@ -95,8 +95,11 @@ func (s *Service) RotateKeyIfDue(ctx context.Context) error {
 	var replaces string
 	if len(keys) > 0 {
 		current, err := s.keyring.Current(ctx, keys[0].sealed)
-		if err != nil || current && s.env.Clock.Since(keys[0].CreateTime) < rotateKeyAfter {
+		if err != nil {
 			return err
+		}
+		if current && s.env.Clock.Since(keys[0].CreateTime) < rotateKeyAfter {
+			return nil
 		}
 		replaces = keys[0].ID
 	}
