@@ -48,6 +48,11 @@ var published = map[string][]row{
 		{"Peak resident memory", "controller's peak resident memory"},
 		{"Read with 1,000 connections, p95", "read with 1000 connections, p95"},
 	},
+	"reads": {
+		{"What expires, with 30,000 certificates, p95", "expiringItems, with 30000 certificates, p95"},
+		{"What expires, with 300,000 certificates, p95", "expiringItems, with 300000 certificates, p95"},
+		{"Lists and views over 100 ms at p95, with 300,000 certificates", "slow routes, with 300000 certificates"},
+	},
 	"certificates": {
 		{"RSA-4096 certificate with a prepared key, p95", "RSA-4096 certificate with a server-made key, p95"},
 		{"RSA-4096 certificate without a prepared key, p95", "RSA-4096 certificate with a server-made key, none prepared, p95"},

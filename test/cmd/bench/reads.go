@@ -123,7 +123,7 @@ func (s *scaledSystem) timeRoute(ctx context.Context, r route) (time.Duration, e
 
 		asked := time.Now()
 		err := s.call(ctx, http.MethodGet, target, nil, nil)
-		if isTooLarge := statusOf(err) == http.StatusTooManyRequests; err != nil && !isTooLarge { // that refusal is an answer too
+		if err != nil {
 			return 0, err
 		}
 		took = append(took, time.Since(asked))
@@ -135,17 +135,14 @@ func (s *scaledSystem) timeRoute(ctx context.Context, r route) (time.Duration, e
 
 // isAbsent reports whether a route needs a resource, a setting or a kind of caller that the system lacks.
 func isAbsent(err error) bool {
-	switch statusOf(err) {
-	case http.StatusForbidden, http.StatusNotFound, http.StatusServiceUnavailable:
+	problem, ok := errors.AsType[*controllers.Problem](err)
+	if !ok {
+		return errors.Is(err, errEmptyList)
+	}
+
+	switch problem.Status {
+	case http.StatusForbidden, http.StatusNotFound:
 		return true
 	}
-	return errors.Is(err, errEmptyList)
-}
-
-// statusOf returns 0 if err is no answer of a controller.
-func statusOf(err error) int {
-	if problem, ok := errors.AsType[*controllers.Problem](err); ok {
-		return problem.Status
-	}
-	return 0
+	return problem.Reason == "ledger-not-configured"
 }
