@@ -1,7 +1,7 @@
 ---
 namespace: csm
 name: deploy
-version: 1.1.0
+version: 1.2.0
 description: Install the controllers and agents of Cassandra Security Manager
 readme: README.md
 authors: [The CSM authors]

@@ -2,7 +2,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.github.cassandra-security-manager</groupId>
   <artifactId>csm-sdk</artifactId>
-  <version>1.1.0</version>
+  <version>1.2.0</version>
   <description>Client for the REST API of Cassandra Security Manager</description>
   <licenses><license><name>Apache-2.0</name></license></licenses>
 

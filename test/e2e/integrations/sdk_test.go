@@ -39,14 +39,14 @@ var sdkBuilds = map[string]func(t *testing.T, root, dir string) []string{
 	},
 	"java": func(t *testing.T, root, dir string) []string {
 		java, _ := thirdparty.Java(t)
-		classes := sdkPacked(t, root, "java") + "/target/csm-sdk-1.1.0.jar:" + root + "/build/sdk/java/target/dependency/*"
+		classes := sdkPacked(t, root, "java") + "/target/csm-sdk-1.2.0.jar:" + root + "/build/sdk/java/target/dependency/*"
 		// The default charset is that of a container without a locale.
 		return []string{java, "-XX:TieredStopAtLevel=1", "-Dfile.encoding=US-ASCII", "-Dsun.stdout.encoding=UTF-8", "-cp", classes,
 			root + "/deploy/sdk/java/Example.java"}
 	},
 	"typescript": func(t *testing.T, root, dir string) []string {
 		packed := sdkPacked(t, root, "typescript")
-		thirdparty.Run(t, dir, "npm", "install", "--prefix", dir, "--no-audit", "--no-fund", packed+"/csm-sdk-1.1.0.tgz")
+		thirdparty.Run(t, dir, "npm", "install", "--prefix", dir, "--no-audit", "--no-fund", packed+"/csm-sdk-1.2.0.tgz")
 		thirdparty.Run(t, dir, "cp", packed+"/dist/example.js", "example.mjs")
 		return []string{"node", dir + "/example.mjs"}
 	},
