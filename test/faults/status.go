@@ -98,12 +98,24 @@ func judgeClaims(claims []claim, writes []span) error {
 		if c.from < notices { // no write was tried before the run
 			continue
 		}
+		if c.writes != possible && !c.isRepeatedIn(claims) {
+			continue
+		}
 		if why := contradiction(c, writes); why != "" {
 			return fmt.Errorf("from %s to %s, %s said that writes are %s, but %s",
 				c.from.Round(time.Millisecond), c.to.Round(time.Millisecond), c.by, c.writes, why)
 		}
 	}
 	return nil
+}
+
+// isRepeatedIn reports whether the controller said the same after longestGap. A shorter outage, such as a leader's handover,
+// can fall between two writes.
+func (c claim) isRepeatedIn(claims []claim) bool {
+	return slices.ContainsFunc(claims, func(later claim) bool {
+		isSame, after := later.by == c.by && later.writes == c.writes, later.from-c.to
+		return isSame && after > longestGap && after <= longestGap+askEvery
+	})
 }
 
 func contradiction(c claim, writes []span) string {

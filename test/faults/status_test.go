@@ -29,9 +29,15 @@ func TestAStatusIsJudgedByTheWritesAroundIt(t *testing.T) {
 		{"csm1", unknown, 20 * time.Second, false},
 		{"csm1", "perhaps", 20 * time.Second, false},
 	} {
-		err := judgeClaims([]claim{{span{c.by, 10 * time.Second, 10 * time.Second}, c.says}}, writesUntil(c.writesUntil))
+		at := func(d time.Duration) claim { return claim{span{c.by, d, d}, c.says} }
+		err := judgeClaims([]claim{at(10 * time.Second), at(11 * time.Second)}, writesUntil(c.writesUntil))
 		if got := err == nil; got != c.isTrue {
 			t.Errorf("%s says %s at 10s, and csm1 writes until %s: got %v, want true: %v", c.by, c.says, c.writesUntil, err, c.isTrue)
 		}
+	}
+
+	once := []claim{{span{"csm1", 10 * time.Second, 10 * time.Second}, impossible}}
+	if err := judgeClaims(once, writesUntil(20*time.Second)); err != nil {
+		t.Errorf("an outage between two writes: got %v, want no error", err)
 	}
 }

@@ -80,12 +80,38 @@ func (n *Node) clockDoubt() *fault.Error {
 // clockWrong returns a fault if our clock is known to disagree with the others.
 func (n *Node) clockWrong() *fault.Error { return n.judged.Load().wrong }
 
+// isLeaderClockWrong judges the leader's clock as the leader would, but from our measurements. A follower's own clock does not matter.
+func (n *Node) isLeaderClockWrong() bool {
+	leader := n.leaderID()
+	if leader == n.cfg.NodeID {
+		return n.clockWrong() != nil
+	}
+
+	now := n.readClock()
+	ahead := n.contacts.get(leader).offsetAt(now)
+	offsets := []time.Duration{-ahead}
+	for _, m := range n.dir.trusted() {
+		if m.ID != leader && n.hasMeasuredClock(m) {
+			offsets = append(offsets, n.contacts.get(m.ID).offsetAt(now)-ahead)
+		}
+	}
+	return skewed(offsets) > 0
+}
+
+// hasMeasuredClock reports whether m is another member whose clock counts.
+func (n *Node) hasMeasuredClock(m Member) bool {
+	if m.ID == n.cfg.NodeID {
+		return false
+	}
+	return m.State != "approved" && n.contacts.fresh(m.ID)
+}
+
 // judgeClocks updates the judgement from the measured offsets, corrected for any jump of our clock since.
 func (n *Node) judgeClocks() {
 	now := n.readClock()
 	var offsets []time.Duration
 	for _, m := range n.dir.trusted() {
-		if m.ID != n.cfg.NodeID && m.State != "approved" && n.contacts.fresh(m.ID) {
+		if n.hasMeasuredClock(m) {
 			offsets = append(offsets, n.contacts.get(m.ID).offsetAt(now))
 		}
 	}

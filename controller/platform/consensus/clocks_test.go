@@ -106,6 +106,20 @@ func TestTheTermOfAControllerWithAWrongClockDoesNotMoveTheStatesClock(t *testing
 	}
 }
 
+func TestAFollowerWithAWrongClockKnowsThatWritesArePossible(t *testing.T) {
+	t.Parallel()
+	w, clocks := clocked(t)
+	b := w.follower()
+	clocks[b.name].by.Store(int64(time.Hour))
+	w.eventually("it knows", func() bool { return b.node.clockWrong() != nil })
+
+	b.mustWrite("through-the-follower")
+	w.eventually("it says that writes are possible", func() bool {
+		s, err := b.node.Status(t.Context())
+		return err == nil && s.Writes == WritesPossible
+	})
+}
+
 func TestWhatIsJudgedOfAClock(t *testing.T) {
 	mono := time.Now()
 	at := func(wall, passed time.Duration) reading {

@@ -121,7 +121,7 @@ func (n *Node) judgeWrites(s Status) Writes {
 		return WritesImpossible
 	case !isFollowed(s.Leader, withoutStalled(voters)):
 		return WritesUnknown
-	case n.clockWrong() != nil: // the leader may refuse to date writes
+	case n.isLeaderClockWrong(): // it refuses to date writes
 		return WritesUnknown
 	}
 	return WritesPossible
