@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/inventory/appcerts"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -73,9 +74,16 @@ func (c *Catalog) manuallyIssued(ctx context.Context) ([]appcerts.Certificate, e
 	if err != nil {
 		return nil, err
 	}
+	isDeleted, err := c.deletedTenants(ctx)
+	if err != nil {
+		return nil, err
+	}
 
 	issued = slices.DeleteFunc(issued, func(x appcerts.Certificate) bool {
 		if x.IsInternal || x.IsOfController {
+			return true
+		}
+		if isDeleted[x.Tenant] { // it can no longer be issued again
 			return true
 		}
 		if x.Template == "server" && len(gateways.Named(&x)) > 0 {
@@ -85,6 +93,19 @@ func (c *Catalog) manuallyIssued(ctx context.Context) ([]appcerts.Certificate, e
 	})
 	slices.SortFunc(issued, func(a, b appcerts.Certificate) int { return appcerts.ByExpiry(&a, &b) })
 	return issued, nil
+}
+
+func (c *Catalog) deletedTenants(ctx context.Context) (map[string]bool, error) {
+	all, err := tenant.New(c.Env.Store, c.Env.Log, c.Env.Clock).List(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list the tenants: %w", err)
+	}
+
+	isDeleted := map[string]bool{}
+	for _, t := range all {
+		isDeleted[t.ID] = t.State == tenant.Deleted
+	}
+	return isDeleted, nil
 }
 
 // maxUnsealed limits the sealed certificates that one list opens to find their applications.

@@ -225,3 +225,16 @@ func TestTheListOfExpiriesShowsEachChangeAtOnce(t *testing.T) {
 	ada.prints(0, "ca create second")
 	ada.prints(0, cas, "root CA second/")
 }
+
+func TestTheCertificatesOfADeletedTenantAreNotDue(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.prints(0, "tenant create acme")
+	u.prints(0, "ca create shop --region eu -T acme")
+	u.prints(0, "certificate issue -T acme --ca shop --server-key P-384 --subject till --ttl 48h --out ~/till.pem")
+	u.prints(0, "inventory expiries", "CN=till")
+
+	u.confirms("tenant suspend acme --reason left")
+	u.confirms("tenant delete acme --reason left")
+	u.omits("inventory expiries", "CN=till")
+}
