@@ -5,6 +5,7 @@ package commands_test
 import (
 	"crypto/rand"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -119,4 +120,16 @@ func TestARefusedRenewalIsAProblemAtOnce(t *testing.T) {
 
 	r.must(r.move(n, agentv1.MoveKind_MOVE_KIND_RENEW))
 	r.omits("node get prod/n1 -o json", "renewal-fails")
+}
+
+func TestAPlanDoesNotCountACutListAsWhole(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.prints(0, "ca create shop --region eu")
+	for i := range 102 {
+		u.prints(0, fmt.Sprintf("certificate issue --ca shop --server-key P-384 --subject app%d --out ~/app%d.pem", i, i))
+		u.w.Pass(2 * time.Minute) // keeps below the limits of requests and certificates
+	}
+
+	u.prints(0, "ca retire shop/eu-1 --reason test --dry-run", "and at least 91 more")
 }

@@ -247,6 +247,10 @@ func caRetire(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printIssuer(s, v, raw)
+
+		if s.Warn(v.Warnings); v.Name == "" { // only the plan was shown
+			return nil
+		}
+		return s.Print(ui.View{Object: raw, Table: issuerTable(s, []api.Issuer{v})})
 	})
 }

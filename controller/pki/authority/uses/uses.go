@@ -70,13 +70,18 @@ func (find Finder) Describe(ctx context.Context, ca string) ([]string, error) {
 	var lines []string
 	for _, kind := range kindsOf(all) {
 		var names []string
+		others := "and %d more"
 		for _, u := range all {
-			if u.Kind == kind {
-				names = append(names, cmp.Or(u.Detail, resource.Last(u.Name)))
+			if u.Kind != kind {
+				continue
+			}
+			if names = append(names, cmp.Or(u.Detail, resource.Last(u.Name))); u.Name == "" {
+				others = "and at least %d more"
 			}
 		}
+
 		if more := len(names) - maxNamed; more > 0 {
-			names = append(names[:maxNamed], fmt.Sprintf("and %d more", more))
+			names = append(names[:maxNamed], fmt.Sprintf(others, more))
 		}
 		lines = append(lines, fmt.Sprintf("depends on the CA %s: %s %s", id, kind, strings.Join(names, "; ")))
 	}
