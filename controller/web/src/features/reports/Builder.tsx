@@ -48,7 +48,9 @@ const countedRows = 200
 
 function Preview({ tenant, definition }: { tenant: string; definition: Definition }) {
   const [{ title: _, ...query }] = useDebouncedValue(definition, 400)
-  const preview = useRead(api.previewReport, tenant, { query: { ...query, limit: query.groupBy ? undefined : countedRows } })
+  const preview = useRead(api.previewReport, tenant, {
+    query: { ...query, limit: query.groupBy ? undefined : countedRows },
+  })
   return (
     <Loaded query={preview}>
       {({ table, chart, total, truncated }) => (
