@@ -3,6 +3,7 @@ package fleet_test
 import (
 	"bytes"
 	"crypto/sha256"
+	"fmt"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -11,6 +12,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -114,4 +116,22 @@ func TestTrustShrinksOnlyWhereAnAnchorWasWithdrawn(t *testing.T) {
 	}
 	_, err = r["n2"].claim(renew)
 	m.must(err)
+}
+
+func TestMoreThanAThousandTrustDomainsAreListedWhole(t *testing.T) {
+	w := newWorld(t)
+	for i := range 1000 {
+		spec := fleet.ClusterSpec{Name: fmt.Sprint(cluster, i), Authority: "tenants/default/authorities/internal"}
+		if _, err := w.CreateCluster(ctx, spec, ann); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	all, err := w.ListTrustDomains(ctx, "default")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(all) != 1001 {
+		t.Errorf("got %d trust domains, want 1001", len(all))
+	}
 }

@@ -67,7 +67,7 @@ func (f *Fleet) trustDomains(ctx context.Context, where string, args ...any) ([]
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]trust.TrustDomain, error) {
 		list, err := state.Collect(ctx, q, func(r state.Scanner) (d trust.TrustDomain, err error) {
 			return d, r.Scan(&d.Name, &d.Cluster, &d.Version, &d.Revision)
-		}, `SELECT trust_domain, name, bundle_version, revision FROM clusters WHERE `+where+` ORDER BY trust_domain LIMIT 1000`, args...)
+		}, `SELECT trust_domain, name, bundle_version, revision FROM clusters WHERE `+where+` ORDER BY trust_domain`, args...)
 		for i := range list {
 			if err != nil {
 				break
