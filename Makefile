@@ -123,7 +123,7 @@ CORE = $(addprefix ./agent/,cassandra/... connection guard join links node/... p
 	$(addprefix ./controller/fleet/,. agentapi migration/canary move protection ring rollout rotation/phases) \
 	$(addprefix ./controller/,pki/authority pki/issuance pki/revocation platform/consensus/wal platform/state access/rbac) \
 	$(addprefix ./shared/,algorithm atomicfile certificate identity keystore tlschange validation) \
-	./internal/cql ./internal/jmx ./internal/probe ./internal/topology ./test/model/replicas ./test/model/securing ./test/checks/documents
+	./internal/cql ./internal/jmx ./internal/probe ./internal/topology ./test/checks/documents
 TESTED = $(GO) list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}'
 QUICK  = $$($(TESTED) $(CORE))
 SLOW   = $$($(TESTED) $(IN_PROCESS) | grep -vxF "$$($(TESTED) $(CORE) ./test/checks/alerts)")
