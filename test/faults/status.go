@@ -113,8 +113,12 @@ func judgeClaims(claims []claim, writes []span) error {
 // can fall between two writes.
 func (c claim) isRepeatedIn(claims []claim) bool {
 	return slices.ContainsFunc(claims, func(later claim) bool {
-		isSame, after := later.by == c.by && later.writes == c.writes, later.from-c.to
-		return isSame && after > longestGap && after <= longestGap+askEvery
+		if later.by != c.by || later.writes != c.writes {
+			return false
+		}
+
+		after := later.from - c.to
+		return after > longestGap && after <= longestGap+askEvery
 	})
 }
 

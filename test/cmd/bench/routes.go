@@ -55,8 +55,11 @@ func (d openAPI) routes() (all []route) {
 			if p.Ref != "" {
 				p = d.Components.Parameters[path.Base(p.Ref)]
 			}
-			isLimit := p.Name == "limit" && len(p.Schema.Examples) > 0
-			if p.In == "query" && (p.Required || isLimit) {
+			if p.In != "query" {
+				continue
+			}
+
+			if isLimit := p.Name == "limit" && len(p.Schema.Examples) > 0; p.Required || isLimit {
 				r.query.Set(p.Name, fmt.Sprint(append(p.Schema.Examples, 1)[0]))
 			}
 		}
