@@ -29,12 +29,7 @@ const repository = "../../.."
 
 func TestASecuredClusterSurvivesTheUpgrade(t *testing.T) {
 	tier.Full(t)
-	old, err := released.Latest.Programs(t.Context(), repository)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	s := start(t, plainring.Options{Nodes: 2, Bin: old})
+	s := startLatestRelease(t)
 	s.must(plainring.Exec(s.Driver(nil), `CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2}`,
 		`CREATE TABLE shop.counts (worker int PRIMARY KEY, n int)`))
 	password := s.secured("--app", "shop", "--quiet-period", "0s")["shop"]
@@ -44,12 +39,7 @@ func TestASecuredClusterSurvivesTheUpgrade(t *testing.T) {
 	s.must(err)
 	restarts := len(s.Restarts())
 
-	// The order is that of docs/guides/upgrading.md.
-	s.Bin = programs.Dir(t)
-	s.replaceController(s.Bin)
-	s.finalizeUpgrade()
-	s.replaceAgents(s.Bin)
-
+	s.upgrade()
 	s.renewAll(config)
 	s.awaitOutput("protection prove")
 	for _, stranger := range s.Strangers(config, "shop", password) {
@@ -62,6 +52,51 @@ func TestASecuredClusterSurvivesTheUpgrade(t *testing.T) {
 	if tally := load.Stop(); tally.Failed > 0 || tally.Sent == 0 {
 		t.Errorf("failed queries: got %d of %d, want none: %q", tally.Failed, tally.Sent, tally.Errors)
 	}
+}
+
+func TestARunOfTheReleaseContinuesAndIsUndone(t *testing.T) {
+	tier.Full(t)
+	s := story{system: startLatestRelease(t)}
+	load, err := plainring.StartLoad(s.ctx, atOne(s.Driver(nil)))
+	s.must(err)
+	s.load = load
+
+	isRestarting := func(m plainring.Status) bool { return m.In(2, "running") && m.Waiting("restarting") != "" }
+	s.secureUntil(isRestarting, "--app", "shop", "--quiet-period", "0s")
+	s.upgrade()
+	s.secureUnderLoad()
+
+	if got := len(s.Restarts()); got != 6 {
+		t.Errorf("restarts of Cassandra: got %d, want 6, as without the upgrade", got)
+	}
+
+	s.must(s.Control(s.ctx, "back"))
+	s.waitsFor("tls-client")
+	s.must(load.MoveTo(atOne(s.Driver(nil))))
+	s.until(plainring.State("rolled-back"))
+	s.must(s.Ring.WaitUp(s.ctx))
+	s.accepts(true, false)
+
+	if tally := load.Stop(); tally.Failed > 0 || tally.Sent == 0 {
+		t.Errorf("failed queries: got %d of %d, want none: %q", tally.Failed, tally.Sent, tally.Errors)
+	}
+}
+
+func startLatestRelease(t *testing.T) system {
+	old, err := released.Latest.Programs(t.Context(), repository)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return start(t, plainring.Options{Nodes: 2, Bin: old})
+}
+
+// upgrade goes to today's programs in the order of docs/guides/upgrading.md.
+func (s system) upgrade() {
+	s.t.Helper()
+	s.Bin = programs.Dir(s.t)
+	s.replaceController(s.Bin)
+	s.finalizeUpgrade()
+	s.replaceAgents(s.Bin)
 }
 
 func TestTheControllerAndAgentForARM64RenewACertificate(t *testing.T) {
