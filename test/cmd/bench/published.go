@@ -14,8 +14,7 @@ var published = map[string][]row{
 		{"Failed queries and connections during that move", "change of the root, to the last leaf: failed queries and connections"},
 		{"Query latency during that move, p99", "change of the root, to the last leaf: p99 of a query"},
 		{"Query latency at rest, p99", "at rest: p99 of a query"},
-		{"Retire the old root", "retire of the old root"},
-		{"Failed queries and connections while retiring", "retire of the old root: failed queries and connections"},
+		{"Failed queries and connections while the old root is retired", "retire of the old root: failed queries and connections"},
 	},
 	"links": {
 		{"Failed queries without cuts", "control: failed queries"},
@@ -24,8 +23,7 @@ var published = map[string][]row{
 		{"Failed queries with resets without a pause", "unspaced resets: failed queries"},
 	},
 	"agent": {
-		{"Resident memory of an idle agent", "agent, resident"},
-		{"Resident memory with its reload helper", "agent and its reload helper, resident"},
+		{"Resident memory of an idle agent with its reload helper", "agent and its reload helper, resident"},
 		{"CPU of both", "agent, CPU"},
 	},
 	"handshake": {
@@ -43,13 +41,11 @@ var published = map[string][]row{
 		{"Hybrid certificates (P-384 and ML-DSA-65)", "hybrid certificates/s, 64 clients"},
 	},
 	"scale": {
-		{"Status", "CPU: status"},
 		{"Assess the large tenant", "CPU: assessment"},
 		{"Peak resident memory", "controller's peak resident memory"},
 		{"Read with 1,000 connections, p95", "read with 1000 connections, p95"},
 	},
 	"reads": {
-		{"What expires, with 30,000 certificates, p95", "expiringItems, with 30000 certificates, p95"},
 		{"What expires, with 300,000 certificates, p95", "expiringItems, with 300000 certificates, p95"},
 		{"Lists and views over 100 ms at p95, with 300,000 certificates", "slow routes, with 300000 certificates"},
 	},
@@ -78,6 +74,7 @@ var published = map[string][]row{
 	},
 	"large-ring": {
 		{"Replace the root of 1,000 nodes", "root of 1000 simulated nodes replaced"},
+		{"The controller's processor time for that", "controller's processor time for that"},
 		{"Replace the root in an emergency", "emergency: root replaced"},
 		{"Of that, end every old connection", "emergency: every old connection ended"},
 	},
@@ -93,12 +90,5 @@ var published = map[string][]row{
 	},
 	"upgrade": {
 		{"Finalize an upgrade that copies 250,000 certificates", "table of certificates made again, its leader killed once"},
-	},
-	"forecast": {
-		{"Failed renewals that had a warning", "warnings before renewals that then failed"},
-		{"Successful renewals that had a warning", "warnings before renewals that then succeeded"},
-	},
-	"anomalies": {
-		{"NAB score of the held-out series", "NAB score, every third series (held out)"},
 	},
 }
