@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -162,9 +163,13 @@ func (i *Installer) Run(ctx context.Context, p Plan) (Outcome, error) {
 
 // within runs do, and cancels it grace after a HOLD file or a freeze appears.
 func (t *transaction) within(ctx context.Context, grace time.Duration, do func(context.Context) error) error {
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go t.shortenWhenStopped(ctx, grace, cancel)
+
+	watcher.Go(func() { t.shortenWhenStopped(ctx, grace, cancel) })
 	return do(ctx)
 }
 
