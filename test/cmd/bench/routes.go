@@ -59,7 +59,8 @@ func (d openAPI) routes() (all []route) {
 				continue
 			}
 
-			if isLimit := p.Name == "limit" && len(p.Schema.Examples) > 0; p.Required || isLimit {
+			isLimit := p.Name == "limit" && len(p.Schema.Examples) > 0
+			if p.Required || isLimit {
 				r.query.Set(p.Name, fmt.Sprint(append(p.Schema.Examples, 1)[0]))
 			}
 		}
