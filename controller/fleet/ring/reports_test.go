@@ -3,6 +3,7 @@ package ring
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 	"unique"
@@ -226,6 +227,31 @@ func TestAClientWasFirstSeenWhenAnyNodeSawIt(t *testing.T) {
 	joined := joinClients([]nodeClients{seen(late), seen(early)}, nil)
 
 	expect(t, "first", joined[0].First, early)
+}
+
+func TestEachSightOfAClientKeepsItsNodeAndLeaf(t *testing.T) {
+	r, reconnected := enrolled(t, "ab"), clientsAt("xy")
+	reconnected.LeafSha256, reconnected.Seen[1].Fresh = []byte("leaf"), 1
+	r.report('a', &agentv1.InstanceFacts{Clients: reconnected})
+	r.report('b', &agentv1.InstanceFacts{Clients: clientsAt("y")})
+
+	clients := read(r, Clients).Clients
+	x, y := clients[0], clients[1]
+
+	expect(t, "the nodes of y", strings.Join(y.Nodes, " "), nameOf('a')+" "+nameOf('b'))
+	expect(t, "the leaf of x", string(x.Sights[0].FreshLeaf), "")
+	expect(t, "the leaf of y on a", string(y.Sights[0].FreshLeaf), "leaf")
+}
+
+func TestAnUnchangedListIsANewSightOfItsClients(t *testing.T) {
+	r, f := enrolled(t, "a"), clientsAt("x")
+	r.report('a', &agentv1.InstanceFacts{Clients: f})
+
+	r.Clock.Advance(time.Hour)
+	f.Time = timestamppb.New(r.Clock.Now())
+	r.report('a', &agentv1.InstanceFacts{Clients: f})
+
+	expect(t, "last seen", read(r, Clients).Clients[0].Last.Unix(), r.Clock.Now().Unix())
 }
 
 func TestANodeWithoutALeafCannotTellNewConnections(t *testing.T) {

@@ -216,7 +216,8 @@ func TestAClaimReadsOnlyTheNodesThatCouldRefuseIt(t *testing.T) {
 	}
 	otherFiles := func(s *Store) { s.Files = phases.Neither }
 	marked := func(tls string, last time.Time, looks ...ring.Look) int {
-		all := ring.SeenClients{Clients: []ring.Client{{TLS: tls, Sights: []ring.ClientSight{{Node: "n1", Last: last}}}}, Looks: looks}
+		client := ring.Client{TLS: tls, Sights: []ring.ClientSight{{Node: "n1", Last: last}}}
+		all := ring.SeenClients{Clients: []ring.Client{client, client}, Looks: looks} // a node with two clients gets one mark
 		return len(row{created: midday}.clientMarks(all, nil, map[string]bool{"n1": true}))
 	}
 
