@@ -25,8 +25,8 @@ import (
 
 // The gate that is taken out: who counts are the members of the ring as its nodes report them, whether their agents act or not.
 const (
-	gateOfAll    = `if !m.isGated() || who`
-	gateOfActive = `if !m.isGated() || !m.Active || who`
+	gateOfAll    = `if !m.isGated() {`
+	gateOfActive = `if !m.isGated() || !m.Active {`
 )
 
 // TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff runs one rotation of a ring of three; the agent of one
