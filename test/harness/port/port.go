@@ -4,18 +4,18 @@ package port
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"net"
-	"os"
 	"sync/atomic"
 )
 
 // first and last bound the ports given; Linux takes outgoing ports from 32768 upwards.
 const first, last = 12000, 32000
 
-// next differs between the test programs that run at the same time.
+// next starts at random. Jobs that run side by side have the same process ID, and SeaweedFS names its sockets in /tmp by port.
 var next atomic.Uint32
 
-func init() { next.Store(uint32(os.Getpid()*37) % (last - first)) }
+func init() { next.Store(rand.Uint32N(last - first)) }
 
 // Listen opens a free port of 127.0.0.1 that this process has not used before.
 func Listen() (net.Listener, error) {
