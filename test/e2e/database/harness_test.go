@@ -148,6 +148,7 @@ func (h harness) approve(output string) {
 
 type role struct {
 	State, Problem, LastUseTime string
+	Identities                  []string
 	Proofs                      []struct{ Datacenter, EndTime string }
 }
 
