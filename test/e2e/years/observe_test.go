@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +45,24 @@ func (s *site) fresh() error {
 		}
 	}
 	return nil
+}
+
+// backedUp returns an error unless a verified backup has all CA keys.
+func (s *site) backedUp() error {
+	var backups struct{ Items []api.Backup }
+	if err := s.read("backup list", &backups); err != nil {
+		return err
+	}
+
+	for _, b := range backups.Items {
+		if b.State != "ready" || b.VerifyTime.IsZero() {
+			continue
+		}
+		if !slices.Contains(b.Notes, "lacks newer CA keys") {
+			return nil
+		}
+	}
+	return fmt.Errorf("the backups are %+v", backups.Items)
 }
 
 func (s *site) checkNodes(controller string) error {

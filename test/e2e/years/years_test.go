@@ -57,16 +57,18 @@ func TestSixteenYearsNeedOneDecision(t *testing.T) {
 // maxJumpAlerts bounds the alerts that the 265 jumps cause. More would mean that elections or jobs often take long.
 const maxJumpAlerts = 4
 
-// isFromAJump reports whether a jump of the clock can cause an alert: an election or a queued job then seems to take weeks.
-// If either lasted, the next renewal or the last run of archiving would fail.
+// isFromAJump reports whether a jump of the clock can cause an alert: an election, a queued job or the backup of a new key then
+// seems to take weeks. If one lasted, the next renewal, the last run of archiving or the wait for a backup would fail.
 func isFromAJump(m message) bool {
-	return strings.Contains(m.Summary, "no quorum") || strings.Contains(m.Summary, "no controller was able to run the job")
+	alerts := []string{"no quorum", "no controller was able to run the job", "no verified backup has all CA keys"}
+	return slices.ContainsFunc(alerts, func(text string) bool { return strings.Contains(m.Summary, text) })
 }
 
 func (s *site) liveUntil(age time.Duration) {
 	for s.age() < age {
 		s.pass(step)
 		s.await("renewals", s.fresh)
+		s.await("a backup of each CA key", s.backedUp)
 		if s.age()%year < step {
 			s.t.Logf("year %d has ended at %s", s.age()/year, time.Now().Format(time.TimeOnly))
 		}
