@@ -14,9 +14,9 @@ var quietJobs = []string{
 	"test/faults", "drill-rotation", "drill-region", "drill-hsm",
 }
 
-// loneJobs run many busy JVMs. Processor time cannot show how many threads wait, so they run only beside idle jobs.
+// loneJobs run many busy JVMs or agents. Processor time cannot show how many threads wait, so they run only beside idle jobs.
 var loneJobs = []string{"test/e2e/packages/TestAnHourUnderSystemd", "test/cmd/ringdrill/TestARootIsChangedUnderLoad",
-	"test/e2e/tools/TestToolsKeepWorkingThroughSecuringAndARotation"}
+	"test/e2e/tools/TestToolsKeepWorkingThroughSecuringAndARotation", "test/e2e/fleet/TestALargeRingIsRenewedByAPlan"}
 
 // idleJobs only compute, and have no timer that could fail them. They get the processor time that other jobs leave.
 var idleJobs = []string{"cross", "analyse", "lint-deploy", "proto-tools", "test-kms"}

@@ -58,24 +58,10 @@ func begin(t *testing.T, r fleetsim.Ring, pace fleetsim.Pace) *deployment {
 	e := found(t, r, []string{"eu-west", "us-east", "ap-south"})
 	e.populate(r, pace, "")
 	began := time.Now()
-	// The agents are asked first: a controller that lists hundreds of nodes twenty times a second has no time for them.
-	e.must(controllers.Eventually(t.Context(), patience, func() error {
-		agents, err := e.f.Agents(t.Context())
-		missing := 0
-		for _, a := range agents {
-			// A report that timed out counts as failed, and is sent again. The controllers say below whether it arrived.
-			if a.Proved == 0 && a.Failed == 0 {
-				missing++
-			}
-		}
-		if err == nil && missing > 0 {
-			err = fmt.Errorf("%d of %d agents have not installed or are not proved", missing, len(agents))
-		}
-		return err
-	}))
 	e.must(controllers.Eventually(t.Context(), patience, func() error {
 		v, err := e.proved(r.Cluster)
 		if err == nil && v < r.Nodes {
+			time.Sleep(5 * time.Second) // a controller that lists hundreds of nodes twenty times a second has no time for them
 			err = fmt.Errorf("%d of %d nodes are proved", v, r.Nodes)
 		}
 		return err
