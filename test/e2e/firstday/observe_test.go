@@ -13,7 +13,10 @@ import (
 func TestAnApplicationEndsWithThePermissionsThatItUses(t *testing.T) {
 	fullOnly(t)
 	m := newStockMachine(t, 1)
-	m.secureStockCassandra(" --app orders").exits(0)
+	securing := m.secureStockCassandra(" --app orders")
+	securing.await(`May the files renew themselves\? `)
+	securing.press("n\n")
+	securing.exits(0)
 	m.issueClientCertificate()
 	session := func(role string) func(string) error {
 		c := gocql.NewCluster(m.ring.Hosts()...)
