@@ -348,7 +348,7 @@ const elsewhere = {
   'operator.mjs': `onboardCluster planRetireRotation retireRotation planSecureMigration secureMigration setMigrationLogins
     planMigration startMigration pauseMigration abortMigration setUpDatabase checkDatabase connectDatabase
     disconnectDatabase observeDatabaseUsage proposeDatabaseRoles keepProtections lowerProtections proveProtections
-    repairProtections takeOverMigration acceptPort withdrawPort`,
+    repairProtections takeOverMigration acceptPort withdrawPort setDatabaseLogins`,
   'database.mjs': `planDatabase applyDatabase createAccessRequest revokeAccessRequest createAccessReview decideAccessReview
     closeAccessReview createBundle downloadBundle renewBundle linkBundle revokeBundle createDatabaseRole updateDatabaseRole`,
   'migration.mjs': 'resumeMigration backMigration',

@@ -177,6 +177,21 @@ scenario('shop: a port is accepted and withdrawn', async () => {
   await page.getByText(/port 5005/).first().waitFor({ state: 'detached' })
 })
 
+scenario('shop: the operator changes the passwords, and Cassandra refuses the previous one', async () => {
+  const previous = JSON.parse(passwords).superuser.password
+  await visit(page, `/${tenant}/clusters/shop`)
+  await page.getByText('Change the protections').click()
+  const dialog = await act(page, 'Change the passwords', { 'shop-passwords.json': passwords }, 'Show the plan')
+  passwords = await savePasswords(dialog)
+  await cannotSend(dialog)
+  await giveBack(dialog, passwords)
+  await confirm(page)
+
+  await visit(page, `/${tenant}/clusters/shop/database`)
+  await act(page, 'Connect again', { Superuser: 'admin', Password: previous }, 'Connect')
+  await see(dialog.getByRole('alert'), /refuse/)
+})
+
 scenario('shop: the saved password works, and the operator manages roles', async () => {
   await visit(page, `/${tenant}/clusters/shop/database`)
   await submit(page, 'Connect again', { Superuser: 'admin', Password: JSON.parse(passwords).superuser.password })
