@@ -68,6 +68,7 @@ func TestALostPasswordAndTheWayBack(t *testing.T) {
 		}
 		t.Run(release.Version, func(t *testing.T) {
 			s := start(t, plainring.Options{Nodes: 1, Release: release})
+			s.awaitDefaultRole()
 			s.secureUntil(inPass(3), "--app", "shop")
 			s.waitsFor("passwords-needed")
 			lost, err := s.SavedPasswords()
@@ -85,6 +86,35 @@ func TestALostPasswordAndTheWayBack(t *testing.T) {
 			s.must(plainring.Exec(s.Driver(nil), writeOrder))
 		})
 	}
+}
+
+// awaitDefaultRole waits for the role cassandra. A new node creates it ten seconds after its start, and only if no role exists.
+func (s system) awaitDefaultRole() {
+	s.t.Helper()
+	s.must(controllers.Eventually(s.ctx, 3*time.Minute, func() error {
+		session, err := s.Driver(nil).CreateSession()
+		if err != nil {
+			return err
+		}
+		defer session.Close()
+
+		var role string
+		return session.Query(`SELECT role FROM system_auth.roles WHERE role = 'cassandra'`).Scan(&role)
+	}))
+}
+
+func TestALostPasswordWithoutTheDefaultRoleNeedsARollback(t *testing.T) {
+	s := start(t, plainring.Options{Nodes: 1, JVM: []string{"-Dcassandra.superuser_setup_delay_ms=3600000"}})
+	s.secureUntil(inPass(3), "--app", "shop")
+	s.waitsFor("passwords-needed")
+	lost, err := s.SavedPasswords()
+	s.must(errors.Join(err, os.Remove(s.PasswordFile())))
+	s.secureFails("csm migration rollback", "--app", "shop")
+
+	s.must(s.Control(s.ctx, "rollback"))
+	s.until(plainring.State("rolled-back"))
+	s.secured("--new-superuser", "dba")
+	s.must(plainring.Exec(s.Login(s.clientTLS(), "shop", lost["shop"]), createShop, createTable, writeOrder))
 }
 
 func TestExistingRolesKeepTheirPasswordsAndAccess(t *testing.T) {

@@ -36,12 +36,22 @@ func (w writer) logIn(ctx context.Context) (*session, error) {
 		}
 	}
 
-	if w.Superuser != nil && w.Current == nil && !slices.Contains(w.Created, w.Superuser.Role) {
-		if actual, err := w.db.ReadRing(ctx, w.Cluster); err == nil && actual.IsSuperuser(w.Superuser.Role) {
-			return nil, errOtherPassword(w.Superuser.Role)
-		}
+	why := fmt.Sprintf("Cassandra refuses the login of %q", current.Role)
+	if w.Superuser == nil || w.Current != nil {
+		return nil, errNoSuperuser(why)
 	}
-	return nil, errNoSuperuser(fmt.Sprintf("Cassandra refuses the login of %q", current.Role))
+
+	// The password was lost. The ring may have no other superuser, because Cassandra creates its own only if no role exists.
+	if slices.Contains(w.Created, w.Superuser.Role) {
+		return nil, errNoSuperuser(why).Do("run the command again with the first passwords file, or with --superuser ROLE " +
+			"--password-file FILE. If you have neither and this run turned on logins, run `csm migration rollback --reason ...`, " +
+			"and secure the cluster with --new-superuser NAME")
+	}
+
+	if actual, err := w.db.ReadRing(ctx, w.Cluster); err == nil && actual.IsSuperuser(w.Superuser.Role) {
+		return nil, errOtherPassword(w.Superuser.Role)
+	}
+	return nil, errNoSuperuser(why)
 }
 
 // verify reads the ring, and refuses a login that is not a superuser's. current may be nil.
@@ -92,7 +102,7 @@ func checkSuperuser(actual *roles.Ring, l migration.RingLogin) error {
 	return nil
 }
 
-func errNoSuperuser(why string) error {
+func errNoSuperuser(why string) *fault.Error {
 	return fault.New(fault.Refused, "superuser-needed", "CSM needs a superuser to write the roles: %s", why).
 		Do("run the command again with --superuser ROLE --password-file FILE")
 }
