@@ -25,9 +25,22 @@ import (
 
 // The gate that is taken out: who counts are the members of the ring as its nodes report them, whether their agents act or not.
 const (
+	gateFile     = "controller/fleet/rotation/gate.go"
 	gateOfAll    = `if !m.isGated() {`
 	gateOfActive = `if !m.isGated() || !m.Active {`
 )
+
+// Only the full tier takes the gate out, so this test notices an edit of it sooner.
+func TestTheGateCanBeTakenOut(t *testing.T) {
+	source, err := os.ReadFile(filepath.Join("../../..", gateFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if got := strings.Count(string(source), gateOfAll); got != 1 {
+		t.Errorf("occurrences of %q in %s: got %d, want 1", gateOfAll, gateFile, got)
+	}
+}
 
 // TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff runs one rotation of a ring of three; the agent of one
 // only observes. It is held, and the ring serves. Then the controllers are started from a build without that gate, and
@@ -56,7 +69,7 @@ func TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff(t *testing.T) 
 		t.Errorf("held in distribute, and %d of %d queries failed, %d new connections: %v", r.Failed, r.Queries, r.Connections, r.Errors)
 	}
 
-	e.controllers(e.without("controller/fleet/rotation/gate.go", gateOfAll, gateOfActive))
+	e.controllers(e.without(gateFile, gateOfAll, gateOfActive))
 	e.follow(load, phases.Reissued)
 	mark = load.Mark()
 	e.restart(away)
