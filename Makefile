@@ -27,6 +27,7 @@ ifeq ($(FIPS),1)
 export GOFIPS140 := certified
 endif
 TOOL    := go tool -modfile=$(CURDIR)/test/tools/go.mod
+BUF      = "$$('$(CURDIR)/test/tool.sh' github.com/bufbuild/buf/cmd/buf 1.66.0)"
 # Packages of our own code; generated code is checked by `make proto-fresh`.
 PACKAGES = $(shell CGO_ENABLED=0 go list -tags components ./... | grep -v /protocol/)
 
@@ -257,7 +258,7 @@ lint: analyse lint-deploy lint-generated ## gofmt, vet, staticcheck, golangci-li
 .PHONY: analyse lint-generated proto-tools
 # This target writes the generated sources again, so nothing may compile beside it.
 lint-generated: proto-fresh
-	cd protocol && ../build/tools/buf lint
+	cd protocol && $(BUF) lint
 	cd deploy/grafana && $(GO) run . && git diff --exit-code --stat -- .
 	$(GO) run ./deploy/sdk/generate && git diff --exit-code --stat -- deploy/sdk/go/api controller/platform/api
 
@@ -267,23 +268,25 @@ analyse lint-deploy proto-tools: export GOGC := 300
 # The output of cgo names its source by the full path, but with -trimpath all checkouts share one cache entry. The checkers would
 # then open the files of another checkout, which may be gone. The macro gives each checkout its own entry.
 WITH_CGO = CGO_ENABLED=1 CGO_CPPFLAGS=-DCHECKOUT=$(firstword $(shell pwd | cksum))
+CGO_PACKAGES = ./controller/keys/hsm/module ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
 
 analyse:
 	@bad=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$bad" ]; then echo "not gofmt-ed:"; echo "$$bad"; exit 1; fi
 	go vet ./...
 	test/lint.sh
-	$(WITH_CGO) go vet ./controller/keys/hsm/... ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
+	$(WITH_CGO) go vet $(CGO_PACKAGES)
 	@$(TOOL) staticcheck $(PACKAGES)
-	$(WITH_CGO) $(TOOL) staticcheck ./controller/keys/hsm/module ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
+	$(WITH_CGO) $(TOOL) staticcheck $(CGO_PACKAGES)
 
 vuln: ## known vulnerabilities of the dependencies (VULNDB=https://vuln.go.dev for today's reports)
 	@go run ./test/checks/vuln -db "$(VULNDB)"
 
 proto-tools:
-	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ google.golang.org/protobuf/cmd/protoc-gen-go google.golang.org/grpc/cmd/protoc-gen-go-grpc github.com/bufbuild/buf/cmd/buf
+	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ google.golang.org/protobuf/cmd/protoc-gen-go google.golang.org/grpc/cmd/protoc-gen-go-grpc
+	@$(BUF) --version >/dev/null
 
 proto: proto-tools ## generate code from protocol/**.proto
-	cd protocol && PATH="$(CURDIR)/build/tools:$$PATH" buf generate
+	cd protocol && PATH="$(CURDIR)/build/tools:$$PATH" $(BUF) generate
 
 proto-fresh: proto
 	@git diff --exit-code --stat -- protocol || { echo "generated code is stale: run make proto and commit"; exit 1; }

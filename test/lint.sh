@@ -3,8 +3,6 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
-version=2.12.2
-tool=$root/build/tools/golangci-lint-$version
 
 since=$(sed -n 's/^ *new-from-rev: //p' .golangci.yml)
 if ! git cat-file -e "$since^{commit}" 2>/dev/null; then
@@ -12,12 +10,7 @@ if ! git cat-file -e "$since^{commit}" 2>/dev/null; then
   exit 1
 fi
 
-# conda-forge's build saves minutes of compiling.
-if [ ! -x "$tool/bin/golangci-lint" ]; then
-  { command -v micromamba >/dev/null && micromamba create -q -y -p "$tool" -c conda-forge --no-deps "golangci-lint=$version"; } ||
-    GOBIN=$tool/bin go install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$version"
-fi
-
+tool=$(test/tool.sh github.com/golangci/golangci-lint/v2/cmd/golangci-lint 2.12.2)
 changed=$({ git diff --name-only "$since" -- '*.go' && git ls-files --others --exclude-standard '*.go'; } |
   sed "s#^#$root/#; s#/[^/]*\$##" | sort -u)
 
@@ -28,6 +21,6 @@ for file in $(git ls-files go.mod '*/go.mod' ':!deploy/kms'); do
 
   all=$(go list -e -find -f '{{.Dir}}' ./...)
   mapfile -t packages < <(grep -xF "$changed" <<<"$all")
-  ((${#packages[@]} == 0)) || "$tool/bin/golangci-lint" run --config "$root/.golangci.yml" "${packages[@]}" || status=1
+  ((${#packages[@]} == 0)) || "$tool" run --config "$root/.golangci.yml" "${packages[@]}" || status=1
 done
 exit $status
