@@ -58,6 +58,7 @@ func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.Migrati
 	}
 	r.name = s.Cluster + "/migrations/" + s.Goal + "-" + strconv.FormatUint(a.Index, 10)
 	r.Creator, r.Reason, r.Created, r.Progress = a.Envelope.GetActor(), a.Envelope.GetReason(), a.Now.UnixMilli(), a.Now.UnixMilli()
+	r.promiseQuorum(d.facts)
 	r.Promise = r.newPromise(d.facts)
 	r.KeepsLogins = r.Promise != nil && !r.namesLoginOutage(d.facts, passes)
 	r.setState(Running, "", a.Now)

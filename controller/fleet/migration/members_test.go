@@ -54,6 +54,18 @@ func TestARestartThatThePlanDidNotCallAnOutageNeedsConsent(t *testing.T) {
 	r.until(migration.Done)
 }
 
+func TestANodeThatIsDownAtTheStartAndThenRemovedNeedsConsentToo(t *testing.T) {
+	r := newRing(t, 3, plaintext)
+	r.stop(3)
+	r.start()
+	r.stuckAt("n3 is down", "")
+
+	r.remove()
+	r.stuckAt("dc1 has lost a node since the plan", "")
+	r.must(r.set(migration.Resume, nil, nil))
+	r.until(migration.Done)
+}
+
 func TestAMemberWithoutAnAgentOrAProofIsNotDone(t *testing.T) {
 	for want, happen := range map[string]func(*ring, *node){
 		"has no agent":           func(r *ring, _ *node) { r.strangers = 1 },

@@ -38,6 +38,13 @@ func (r *run) newPromise(f facts) *promise {
 	return p
 }
 
+// promiseQuorum marks the members whose data centre the plan has not called small. Like the plan, it counts the nodes that are down.
+func (r *run) promiseQuorum(f facts) {
+	for _, m := range r.members {
+		m.KeepsQuorum = f.asksRing && !f.isInSmallDatacenter(m.node)
+	}
+}
+
 // lossesWithout returns what the restart of one member costs, in the words of a promise.
 func (f facts) lossesWithout(m *member) (losses []string, isKnown bool) {
 	outage := f.picture.WithoutLogins().LostWithout(m.node)
