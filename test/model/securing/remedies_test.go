@@ -37,7 +37,7 @@ func remedies() []remedy {
 		{"give it a role", changeClient((*world).givePassword)},
 		{"map its identity", (*world).allow},
 		{"it will log in by password", (*world).allow},
-		{"give JMX a login", (*world).allow},
+		{"--add jmx-login", (*world).allow},
 		{"change the file, and do not restart yet", func(w *world, x migration.Reason) { w.editByHand(w.hostOf(x.Node)) }},
 		{"run `nodetool drain` and restart Cassandra", func(w *world, x migration.Reason) { w.restartByHand(w.hostOf(x.Node)) }},
 		{"apply it to the resource", (*world).applyPatch},
@@ -123,7 +123,7 @@ func (w *world) giveCertificate(x migration.Reason) {
 		w.set(migration.Abort)
 	case c.hasNoWayToCertificate:
 		w.allow(x)
-	case c.hasCertificate && c.hasTLS: // Cassandra does not show it, so she confirms it. That is no consent to its loss.
+	case c.hasCertificate && x.Code == "tls-client": // Cassandra does not show it, so she confirms it. That is no consent to its loss.
 		w.send(&clusterv1.SetMigration{Verb: migration.Resume, AllowClients: []string{x.Except}})
 	default:
 		changeClient(func(_ *world, c *client) { c.hasTLS, c.hasCertificate = true, true })(w, x)

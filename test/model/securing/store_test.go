@@ -168,7 +168,7 @@ func (w *world) completeMove(h *host, file *cassandra.Store) {
 	csr, err := certificate.NewRequest(key, names)
 	w.must(err)
 
-	if peers.IsStore(file.Name) && s.leaf == nil { // the leader has had the time
+	if peers.IsStore(file.Name) { // the leader has had the time
 		w.must((&peers.Keeper{Store: w.csm.Log.Store, Authorities: w.csm.Authorities, Clock: w.csm.Log.Clock}).Upkeep(w.ctx))
 	}
 
