@@ -15,7 +15,7 @@ export function Lacks({ tenant }: { tenant: string }) {
 
   return (
     <Section title="Production still lacks">
-      <List spacing="xs">
+      <List spacing="xs" styles={{ item: { overflowWrap: 'anywhere' } }}>
         {lacks.map(({ message, next = '', command }) => (
           <List.Item key={message}>
             {capitalize(message)}
