@@ -56,7 +56,7 @@ func TestScreenshotsOfTheDemonstration(t *testing.T) {
 	must(t, demo.Stop(t.Context()))
 }
 
-// checkLesson checks the size of the output, and that it has each line of the README's excerpt, whatever the numbers.
+// checkLesson checks the size of the output, and that it has each line of the README's excerpt, whatever the numbers and gaps.
 func checkLesson(t *testing.T, lesson string) {
 	if got := strings.Count(lesson, "\n"); got > 55 {
 		t.Errorf("got %d lines, want about 50", got)
@@ -70,7 +70,8 @@ func checkLesson(t *testing.T, lesson string) {
 	numbers := regexp.MustCompile(`\d\w*`)
 	for line := range strings.Lines(manual.Read(t, "../README.md").Blocks("text")[0].Text) {
 		want := numbers.ReplaceAllString(strings.Trim(line, " …\n"), "0")
-		if !strings.Contains(numbers.ReplaceAllString(lesson, "0"), want) {
+		pattern := regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(want), "…", ".*"))
+		if !pattern.MatchString(numbers.ReplaceAllString(lesson, "0")) {
 			t.Errorf("the README shows %q, which the demonstration did not print", line)
 		}
 	}
