@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/x509"
+	"fmt"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
@@ -53,8 +54,15 @@ func (s admission) Join(ctx context.Context, r *clusterv1.JoinRequest) (*cluster
 	if out.Chain, out.Bundle, err = n.cfg.SignMember(ctx, m.Name, r.GetCsr()); err != nil {
 		return nil, err
 	}
-	for _, o := range n.dir.trusted() {
-		out.Members = append(out.Members, o.Proto())
+
+	all, err := n.Members(ctx) // the directory can lag behind the approval
+	if err != nil {
+		return nil, fmt.Errorf("list the controllers: %w", err)
+	}
+	for _, o := range all {
+		if o.Trusted() {
+			out.Members = append(out.Members, o.Proto())
+		}
 	}
 	return out, nil
 }

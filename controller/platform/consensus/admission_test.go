@@ -43,6 +43,7 @@ func TestWhoMayJoin(t *testing.T) {
 	t.Run("a token of another controller is refused", g.aTokenOfAnother)
 	t.Run("a revoked token is refused", g.aRevokedToken)
 	t.Run("the same token and key get the same answer, another key is refused", g.aTokenBelongsToTheFirstKey)
+	t.Run("an admitted controller is among the members that it gets", g.aDirectoryThatLags)
 	t.Run("the name of a member that lives is refused, and nothing is lost", g.aNameThatLives)
 	t.Run("of two that claim one name one gets it", g.oneNameForTwo)
 	t.Run("a clock more than ten minutes off is refused", g.aClockThatIsOff)
@@ -127,6 +128,37 @@ func (g door) aTokenBelongsToTheFirstKey(t *testing.T) {
 		t.Fatalf("after the approval: %v %v", r, err)
 	}
 	if err := g.a.node.Remove(g.ctx, "d", "tester", "test"); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (g door) aDirectoryThatLags(t *testing.T) {
+	b := g.box("late")
+	options := b.joinOptions(g.token(t, TokenSpec{}), g.a)
+	if _, err := g.ask(t, options); err != nil {
+		t.Fatal(err)
+	}
+
+	dir := g.a.node.dir
+	previous := dir.all()
+	if _, err := g.a.node.Approve(g.ctx, b.name, Member{Key: b.fingerprint()}.Fingerprint(), "tester"); err != nil {
+		t.Fatal(err)
+	}
+	g.eventually("the directory has the approval", func() bool { return len(dir.trusted()) == 2 })
+
+	dir.mu.Lock()
+	dir.list = previous
+	dir.mu.Unlock()
+
+	admitted, err := g.ask(t, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := len(admitted.GetMembers()), 2; got != want {
+		t.Errorf("members: got %d, want %d", got, want)
+	}
+
+	if err := g.a.node.Remove(g.ctx, b.name, "tester", "test"); err != nil {
 		t.Fatal(err)
 	}
 }
