@@ -85,7 +85,12 @@ func (s halfSecured) tell() {
 
 	s.secure()
 	s.must(s.checkWork("secured"))
-	s.must(s.eventually(func() error { return errors.Join(s.checkNodes(), s.checkProtections(), s.checkSecured()) }))
+	s.must(s.eventually(func() error { return errors.Join(s.checkNodes(), s.checkProtections()) }))
+
+	if s.cluster.HasTLS() { // until then, the adoption waits for a person
+		s.retire()
+	}
+	s.must(s.eventually(s.checkSecured))
 	s.checkRepeat()
 	s.checkApplication(plan)
 }
