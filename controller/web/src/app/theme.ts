@@ -45,6 +45,8 @@ export const theme = createTheme({
       styles: { title: { fontWeight: 620, fontSize: '1.05rem', minWidth: 0 } },
     },
     Button: { defaultProps: { fw: 550 } },
+    // A long name or path must not widen the page.
+    List: { styles: { item: { overflowWrap: 'anywhere' } } },
   },
 })
 

@@ -8,15 +8,7 @@ import { Prose } from './Prose'
 export function Effects({ plan, title = planTitle(plan) }: { plan: ChangePlan; title?: string }) {
   return (
     <Notice tone={plan.grave ? 'warn' : 'idle'} title={title}>
-      <List
-        mah={360}
-        tabIndex={0}
-        style={{ overflowY: 'auto' }}
-        spacing={4}
-        mt={4}
-        size="sm"
-        styles={{ item: { overflowWrap: 'anywhere' } }}
-      >
+      <List mah={360} tabIndex={0} style={{ overflowY: 'auto' }} spacing={4} mt={4} size="sm">
         {[...new Set(plan.effects)].map((effect) => (
           <List.Item key={effect}>
             <Prose text={effect} />

@@ -15,7 +15,7 @@ export function Lacks({ tenant }: { tenant: string }) {
 
   return (
     <Section title="Production still lacks">
-      <List spacing="xs" styles={{ item: { overflowWrap: 'anywhere' } }}>
+      <List spacing="xs">
         {lacks.map(({ message, next = '', command }) => (
           <List.Item key={message}>
             {capitalize(message)}
