@@ -79,7 +79,7 @@ func TestTheSchemaChangesWhenAnAdministratorSaysSo(t *testing.T) {
 	}
 	w.identical(a, 3)
 	c.kill()
-	if err := a.finalize(); !fault.HasReason(err, "controllers-behind") || !strings.Contains(err.Error(), "c do not answer") {
+	if err := a.finalize(); !fault.HasReason(err, "controllers-behind") || !strings.Contains(err.Error(), "no answer from c") {
 		t.Errorf("finalized while c is away: %v", err)
 	}
 	c.more = nextRelease

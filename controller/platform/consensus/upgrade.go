@@ -139,13 +139,13 @@ func (n *Node) mayFinalize(ctx context.Context, u Upgrade) error {
 	if len(u.Behind)+len(u.Silent) > 0 {
 		var why []string
 		if len(u.Behind) > 0 {
-			why = append(why, strings.Join(u.Behind, ", ")+" run an older release")
+			why = append(why, "an older release runs on "+strings.Join(u.Behind, ", "))
 		}
 		if len(u.Silent) > 0 {
-			why = append(why, strings.Join(u.Silent, ", ")+" do not answer")
+			why = append(why, "no answer from "+strings.Join(u.Silent, ", "))
 		}
 		return fault.New(fault.Refused, "controllers-behind", "the upgrade cannot be finalized: %s", strings.Join(why, "; ")).
-			Do("install the new release there (see `csm system plan-upgrade`); remove a lost controller with `csm system remove`")
+			Do("install and start the new release there (see `csm system plan-upgrade`); remove a lost controller with `csm system remove`")
 	}
 	copies, err := n.store.Copies(ctx, u.Pending)
 	if err != nil {

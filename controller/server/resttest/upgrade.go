@@ -30,7 +30,7 @@ func (q *Quorum) FinalizeUpgrade(ctx context.Context, _, _ string) (consensus.Up
 		return u, err
 	}
 	if len(u.Behind) > 0 {
-		return u, fault.New(fault.Refused, "controllers-behind", "the upgrade cannot be finalized: %s run an older release",
+		return u, fault.New(fault.Refused, "controllers-behind", "the upgrade cannot be finalized: an older release runs on %s",
 			strings.Join(u.Behind, ", ")).Do("install the new release there")
 	}
 	u.Phase = consensus.UpgradeFinalizing

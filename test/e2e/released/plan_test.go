@@ -83,7 +83,7 @@ func (m *mixed) follow(bin string) {
 				m.t.Errorf("controller %d in the plan is %s, and %s leads", i+1, c.Name, leads.Name)
 			}
 			if out, code := m.said("system", "finalize-upgrade", "--reason", "too early", "--dry-run"); i > 0 &&
-				(code != 3 || !regexp.MustCompile(name+`.* run an older release`).MatchString(out)) {
+				(code != 3 || !regexp.MustCompile(`an older release runs on .*`+name).MatchString(out)) {
 				m.t.Errorf("finalizing while %s is old: exit code %d\n%s", name, code, out)
 			}
 			m.replace(c, bin)

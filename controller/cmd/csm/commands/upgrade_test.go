@@ -21,7 +21,7 @@ func TestAnUpgradeIsPlannedAndFinalized(t *testing.T) {
 	u.w.Quorum.Upgrades(consensus.Upgrade{Phase: consensus.UpgradeRolling, Pending: []int{310, 401}, Behind: []string{"csm1"},
 		Since: since})
 	if r := u.exits(3, u.run("system", "finalize-upgrade", "--reason", "it stays", "--dry-run")); !strings.Contains(r.err,
-		"csm1 run an older release") {
+		"an older release runs on csm1") {
 		t.Errorf("csm1 is behind: %+v", r)
 	}
 	u.w.Quorum.Upgrades(consensus.Upgrade{Phase: consensus.UpgradeWaiting, Pending: []int{310, 401}, Since: since})

@@ -42,10 +42,10 @@ func upgradeConditions(u consensus.Upgrade, now time.Time) []health.Condition {
 	}
 	missing := ""
 	if len(u.Behind) > 0 {
-		missing += "; " + strings.Join(u.Behind, ", ") + " run the old release"
+		missing += "; the old release runs on " + strings.Join(u.Behind, ", ")
 	}
 	if len(u.Silent) > 0 {
-		missing += "; " + strings.Join(u.Silent, ", ") + " do not answer"
+		missing += "; no answer from " + strings.Join(u.Silent, ", ")
 	}
 
 	var c health.Condition

@@ -18,16 +18,16 @@ func TestAnUpgradeIsReportedAndAfterAWeekItIsAWarning(t *testing.T) {
 	}{
 		{consensus.Upgrade{Phase: consensus.UpgradeNone}, "", ""},
 		{consensus.Upgrade{Phase: consensus.UpgradeRolling, Since: now.Add(-2 * time.Hour),
-			Behind: []string{"csm2", "csm3"}}, "info", "under way, since 2h; csm2, csm3 run the old release"},
+			Behind: []string{"csm2", "csm3"}}, "info", "under way, since 2h; the old release runs on csm2, csm3"},
 		{consensus.Upgrade{Phase: consensus.UpgradeRolling, Since: now.Add(-8 * day), Silent: []string{"csm3"}}, "warning",
-			"since 8d; csm3 do not answer"},
-		{consensus.Upgrade{Phase: consensus.UpgradeRolling, Behind: []string{"csm1"}}, "info", "under way; csm1"},
+			"since 8d; no answer from csm3"},
+		{consensus.Upgrade{Phase: consensus.UpgradeRolling, Behind: []string{"csm1"}}, "info", "under way; the old release runs on csm1"},
 		{consensus.Upgrade{Phase: consensus.UpgradeWaiting, Since: now.Add(-6 * day)}, "info",
 			"waits to be finalized, since 6d"},
 		{consensus.Upgrade{Phase: consensus.UpgradeWaiting, Since: now.Add(-7 * day)}, "warning",
 			"waits to be finalized, since 7d"},
 		{consensus.Upgrade{Phase: consensus.UpgradeFinalizing, Since: now.Add(-day), Silent: []string{"csm2"}}, "info",
-			"is being finalized: the schema of the state changes; csm2 do not answer"},
+			"is being finalized: the schema of the state changes; no answer from csm2"},
 	} {
 		all := upgradeConditions(c.u, now)
 		if c.severity == "" {
