@@ -89,18 +89,11 @@ func TestALostPasswordAndTheWayBack(t *testing.T) {
 }
 
 // awaitDefaultRole waits for the role cassandra. A new node creates it ten seconds after its start, and only if no role exists.
+// It reads the log, because securing would wait for a client that has asked in plaintext.
 func (s system) awaitDefaultRole() {
 	s.t.Helper()
-	s.must(controllers.Eventually(s.ctx, 3*time.Minute, func() error {
-		session, err := s.Driver(nil).CreateSession()
-		if err != nil {
-			return err
-		}
-		defer session.Close()
-
-		var role string
-		return session.Query(`SELECT role FROM system_auth.roles WHERE role = 'cassandra'`).Scan(&role)
-	}))
+	node := s.Ring.Nodes[0]
+	s.must(node.Process().Settle(s.ctx, time.Second, func() bool { return len(node.Lines(0, "Created default superuser")) > 0 }))
 }
 
 func TestALostPasswordWithoutTheDefaultRoleNeedsARollback(t *testing.T) {
