@@ -217,6 +217,7 @@ forms(
   ['Add a silence', { Name: 'work', Resource: 'system', Reason }, section('Silences of the system')],
 )
 forms('assessment', ['Assess now'], async () => {
+  await eventually(async () => (await admin(`${tenant}/assessment`)).time) // the form has only started a job
   const { profiles } = await admin(`${tenant}/assessment`)
   const { id, controls } = profiles.find(({ controls }) => controls.some(({ manual }) => manual))
   await page.goto(`/${tenant}/assessment?control=${id}:${controls.find(({ manual }) => manual).id}`)

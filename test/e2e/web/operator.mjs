@@ -179,8 +179,6 @@ scenario('shop: a port is accepted and withdrawn', async () => {
 
 scenario('shop: the operator changes the passwords, and Cassandra refuses the previous one', async () => {
   const previous = JSON.parse(passwords).superuser.password
-  await visit(page, `/${tenant}/clusters/shop`)
-  await page.getByText('Change the protections').click()
   const dialog = await act(page, 'Change the passwords', { 'shop-passwords.json': passwords }, 'Show the plan')
   passwords = await savePasswords(dialog)
   await cannotSend(dialog)
