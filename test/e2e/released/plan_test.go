@@ -82,8 +82,10 @@ func (m *mixed) follow(bin string) {
 			if (c == leads) != (i == len(m.Controllers)-1) {
 				m.t.Errorf("controller %d in the plan is %s, and %s leads", i+1, c.Name, leads.Name)
 			}
+			// An old controller may answer, in its own words.
+			behind := regexp.MustCompile(`an older release runs on .*` + name + `|` + name + `.* run an older release`)
 			if out, code := m.said("system", "finalize-upgrade", "--reason", "too early", "--dry-run"); i > 0 &&
-				(code != 3 || !regexp.MustCompile(`an older release runs on .*`+name).MatchString(out)) {
+				(code != 3 || !behind.MatchString(out)) {
 				m.t.Errorf("finalizing while %s is old: exit code %d\n%s", name, code, out)
 			}
 			m.replace(c, bin)
