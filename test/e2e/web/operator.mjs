@@ -185,14 +185,16 @@ scenario('shop: the operator changes the passwords, and Cassandra refuses the pr
   await giveBack(dialog, passwords)
   await confirm(page)
 
-  await visit(page, `/${tenant}/clusters/shop/database`)
-  await act(page, 'Connect again', { Superuser: 'admin', Password: previous }, 'Connect')
-  await see(dialog.getByRole('alert'), /refuse/)
-})
-
-scenario('shop: the saved password works, and the operator manages roles', async () => {
+  // The new password comes first, because that login ends the previous one in Cassandra's cache.
   await visit(page, `/${tenant}/clusters/shop/database`)
   await submit(page, 'Connect again', { Superuser: 'admin', Password: JSON.parse(passwords).superuser.password })
+  await act(page, 'Connect again', { Superuser: 'admin', Password: previous }, 'Connect')
+  await see(dialog.getByRole('alert'), 'Cassandra refuses this password')
+  await button(dialog, 'Cancel').click()
+})
+
+scenario('shop: the operator manages roles', async () => {
+  await visit(page, `/${tenant}/clusters/shop/database`)
   await submit(page, 'Check now')
   assert.match((await submit(page, 'Export'))[0], /orders/)
   await submit(page, 'Apply roles', { 'Roles file': 'roles: [{name: billing}]' })
