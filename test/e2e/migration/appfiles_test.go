@@ -163,7 +163,7 @@ func (s system) changePasswords(app appFile) {
 	changed, err := s.SavedPasswords()
 	s.must(err)
 	for role, password := range changed {
-		s.must(controllers.Eventually(s.ctx, time.Minute, func() error { return plainring.Connects(s.Login(s.clientTLS(), role, password)) }))
+		s.must(plainring.Connects(s.Login(s.clientTLS(), role, password)))
 		if plainring.Connects(s.Login(s.clientTLS(), role, old[role])) == nil {
 			s.t.Errorf("%s: got a session with the old password, want a refusal", role)
 		}

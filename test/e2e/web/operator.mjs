@@ -185,7 +185,6 @@ scenario('shop: the operator changes the passwords, and Cassandra refuses the pr
   await giveBack(dialog, passwords)
   await confirm(page)
 
-  // The new password comes first, because that login ends the previous one in Cassandra's cache.
   await visit(page, `/${tenant}/clusters/shop/database`)
   await submit(page, 'Connect again', { Superuser: 'admin', Password: JSON.parse(passwords).superuser.password })
   await act(page, 'Connect again', { Superuser: 'admin', Password: previous }, 'Connect')

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/crypto/bcrypt"
 
@@ -21,6 +22,9 @@ import (
 // EventUpdate is the audit event of Update.
 var EventUpdate = events.Type{Name: "database.set-logins", Severity: events.High, Security: true,
 	Doc: "CSM used a superuser's password to add the roles of applications, or to change passwords."}
+
+// defaultCredentialsValidity is how long a stock node takes a role's previous password, and refuses its new one.
+const defaultCredentialsValidity = 2 * time.Second
 
 // LoginChanges change the roles of the passwords file after the cluster is secured.
 type LoginChanges struct {
@@ -77,7 +81,19 @@ func Update(ctx context.Context, db *database.Service, cluster string, c LoginCh
 	if err != nil {
 		return err
 	}
-	return db.Survey(ctx, cluster) // from now on, an earlier password is an old one
+	if err := db.Survey(ctx, cluster); err != nil { // from now on, an earlier password is an old one
+		return err
+	}
+	if len(c.Change) == 0 {
+		return nil
+	}
+
+	select {
+	case <-ctx.Done():
+		return fault.From(ctx.Err())
+	case <-db.Clock.After(defaultCredentialsValidity):
+		return nil
+	}
 }
 
 // write returns the roles that it has sent a password for. It reads them back, because Cassandra ignores a write with an earlier timestamp.
