@@ -72,8 +72,8 @@ func TestTheSchemaChangesWhenAnAdministratorSaysSo(t *testing.T) {
 			u := x.upgrade()
 			return u.Phase == UpgradeRolling && slices.Equal(u.Behind, []string{"c"}) && len(u.Silent) == 0 && !u.Since.IsZero()
 		})
-		if err := x.finalize(); !fault.HasReason(err, "controllers-behind") || !strings.Contains(err.Error(), "c run") ||
-			fault.From(err).Remedy == "" {
+		if err := x.finalize(); !fault.HasReason(err, "controllers-behind") ||
+			!strings.Contains(err.Error(), "an older release runs on c") || fault.From(err).Remedy == "" {
 			t.Errorf("%s finalizes while c is old: %v", x.name, err)
 		}
 	}
