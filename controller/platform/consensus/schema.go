@@ -18,8 +18,6 @@ const (
 	schemaEvery = time.Second
 	// schemaRetry is the pause after a change that was refused.
 	schemaRetry = time.Minute
-	// unfoldedAtMost is the size of the state's write-ahead log, in bytes, above which copying a table waits.
-	unfoldedAtMost = 128 << 20
 	// A large table is copied in pieces that take about pieceTime each.
 	pieceTime  = 150 * time.Millisecond
 	fewestRows = 10
@@ -98,7 +96,7 @@ func (n *Node) changeSchema(ctx context.Context, number int) error {
 				return ctx.Err()
 			}
 			// Copy no faster than the disk can write. A WAL backlog would later stall all writers at once.
-			if pause = 0; n.store.Unfolded() > unfoldedAtMost {
+			if pause = 0; n.store.Backlogged() {
 				pause = 100 * time.Millisecond
 			}
 		}

@@ -2,8 +2,6 @@ package state
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"os"
 	"time"
 
@@ -73,14 +71,14 @@ func (s *Store) checkpointLoop(ctx context.Context) {
 	}
 }
 
-// checkpointOnce does nothing if the WAL has fewer than minPages.
+// checkpointOnce does nothing if the WAL has fewer than minPages and its file is small.
 func (s *Store) checkpointOnce(ctx context.Context, minPages int) {
 	s.mu.RLock()
 	g := s.current
 	g.busy.Add(1)
 	s.mu.RUnlock()
 	defer g.busy.Done()
-	if left, done, err := checkpoint(ctx, g.check, "NOOP"); err == nil && left+done < minPages {
+	if left, done, err := checkpoint(ctx, g.check, "NOOP"); err == nil && left+done < minPages && !g.hasLargeLog() {
 		return
 	}
 	if err := fold(ctx, g); err != nil && ctx.Err() == nil {
@@ -95,13 +93,16 @@ func (s *Store) checkpointOnce(ctx context.Context, minPages int) {
 	}
 }
 
-// fold copies the WAL into the database file without blocking writers, and restarts a long WAL. A restart blocks
-// writers until the last page is copied and synced, so fold copies most pages first. It skips the restart while a long
-// read transaction is pinned, because the restart could not succeed.
+// fold copies the WAL into the database file without blocking writers, and restarts a WAL that is long or has a large
+// file. A restart blocks writers until the last page is copied and synced, so fold copies most pages first. It skips the
+// restart while a long read transaction is pinned, because the restart could not succeed.
 func fold(ctx context.Context, g *generation) error {
 	left, done, err := checkpoint(ctx, g.check, "PASSIVE")
-	if err != nil || g.pinned.Load() > 0 || left+done <= restartAbove {
+	if err != nil || g.pinned.Load() > 0 {
 		return err
+	}
+	if left+done <= restartAbove && !g.hasLargeLog() {
+		return nil
 	}
 	// SQLite syncs the file only after the last page, which it never reaches while writers keep adding pages. The
 	// restart would then sync everything with writers blocked, for seconds after a large table copy. Instead, each
@@ -121,34 +122,26 @@ func fold(ctx context.Context, g *generation) error {
 		return nil
 	}
 	mode := "RESTART"
-	if size, err := logSize(g); err != nil {
-		return err
-	} else if size > truncateAbove {
+	if g.hasLargeLog() {
 		mode = "TRUNCATE"
 	}
 	_, _, err = checkpoint(ctx, g.check, mode)
 	return err
 }
 
-// logSize returns the size of the WAL file in bytes, or 0 if it does not exist.
-func logSize(g *generation) (int64, error) {
+// hasLargeLog reports whether the WAL file is due to be truncated. Its size says nothing about the length of the WAL,
+// because SQLite restarts a fully copied WAL in place.
+func (g *generation) hasLargeLog() bool {
 	st, err := os.Stat(g.path + "-wal")
-	if errors.Is(err, fs.ErrNotExist) {
-		return 0, nil
-	}
-	if err != nil {
-		return 0, fault.Wrap(err, fault.Internal, "checkpoint", "size of the write-ahead log")
-	}
-	return st.Size(), nil
+	return err == nil && st.Size() > truncateAbove
 }
 
-// Unfolded returns roughly how many WAL bytes await a checkpoint. Background work, such as a table copy, should pause
-// until this is small. Otherwise it outruns the disk and stalls all writes.
-func (s *Store) Unfolded() int64 {
+// Backlogged reports whether writes have outrun the checkpoints. Background work, such as a table copy, should pause
+// until the next checkpoints end that. Otherwise it outruns the disk and stalls all writes.
+func (s *Store) Backlogged() bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	n, _ := logSize(s.current) // the next checkpoint reports any error
-	return n
+	return s.current.hasLargeLog()
 }
 
 // checkpoint runs a WAL checkpoint and returns how many pages are left and how many were copied. Pages can be left

@@ -39,6 +39,34 @@ func TestALongLogBeginsAnew(t *testing.T) {
 	}
 }
 
+// SQLite restarts a WAL by itself once every page is copied, and keeps the size of the file. A table copy waits for that
+// file to shrink.
+func TestALargeFileWithAShortLogIsTruncated(t *testing.T) {
+	m := open(t, t.TempDir())
+	for range 1200 { // 140 MiB
+		m.mustDo(wrapperspb.Bytes(bytes.Repeat([]byte{7}, 120<<10)))
+	}
+
+	// Beside a pinned reader, the checkpoint copies every page and leaves the restart to the next write.
+	pinned, err := m.Pin()
+	if err != nil {
+		t.Fatalf("pin the state: %v", err)
+	}
+	m.Checkpoint()
+	pinned.Release()
+	m.mustDo(wrapperspb.Bytes([]byte{7}))
+
+	if !m.Backlogged() {
+		t.Fatal("Backlogged before the next checkpoint: got false, want true")
+	}
+
+	m.CheckpointIfDue()
+
+	if m.Backlogged() {
+		t.Error("Backlogged after the next checkpoint: got true, want false")
+	}
+}
+
 func TestAShortLogWaitsForMorePages(t *testing.T) {
 	m := open(t, t.TempDir())
 	m.Checkpoint()
