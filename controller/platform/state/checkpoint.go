@@ -78,9 +78,13 @@ func (s *Store) checkpointOnce(ctx context.Context, minPages int) {
 	g.busy.Add(1)
 	s.mu.RUnlock()
 	defer g.busy.Done()
-	if left, done, err := checkpoint(ctx, g.check, "NOOP"); err == nil && left+done < minPages && !g.hasLargeLog() {
+
+	left, done, err := checkpoint(ctx, g.check, "NOOP")
+	short := err == nil && left+done < minPages
+	if short && !g.hasLargeLog() {
 		return
 	}
+
 	if err := fold(ctx, g); err != nil && ctx.Err() == nil {
 		s.log.Error("failed to checkpoint the state database", "error", err)
 		// A disk error is permanent, so stop the store. Use TryLock because Close holds the lock while it waits for us.
