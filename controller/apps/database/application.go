@@ -19,6 +19,7 @@ type ClusterAccess struct {
 	Grants   []roles.DataGrant `json:"grants,omitempty" doc:"as declared"`
 	MemberOf []string          `json:"memberOf,omitempty" doc:"it also has the permissions of these roles"`
 	Differs  bool              `json:"differs,omitempty" doc:"the ring does not have the role as declared"`
+	Unknown  bool              `json:"unknown,omitempty" doc:"only the ring knows the role's grants, and it does not answer"`
 }
 
 // AccessOf returns the live roles that have an application's name, in the clusters of its tenant.
@@ -42,12 +43,14 @@ func (s *Service) AccessOf(ctx context.Context, tenant, application string) ([]C
 			continue
 		}
 
-		r, err := s.Role(ctx, c.Cluster, application)
-		if err != nil && !fault.Is(err, fault.NotFound) {
+		switch r, err := s.OwnedRole(ctx, RoleName(c.Cluster, application)); {
+		case fault.Is(err, fault.NotFound):
+		case err != nil && r.Live(): // the ring has the grants, and does not answer
+			out = append(out, ClusterAccess{Cluster: c.Cluster, Unknown: true})
+		case err != nil:
 			return nil, fmt.Errorf("read the role %s of %s: %w", application, c.Cluster, err)
-		}
-		if r.Live() {
-			out = append(out, ClusterAccess{c.Cluster, r.Grants, r.MemberOf, r.State != Active || r.Problem != "" || len(r.Drift) > 0})
+		case r.Live():
+			out = append(out, ClusterAccess{c.Cluster, r.Grants, r.MemberOf, r.State != Active || r.Problem != "" || len(r.Drift) > 0, false})
 		}
 	}
 

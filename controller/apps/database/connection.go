@@ -50,6 +50,11 @@ type Status struct {
 	DefaultPassword bool `json:"defaultPassword,omitempty"`
 	// Passwords are those of the roles that `csm cluster secure` creates, by role.
 	Passwords map[string]SeenPassword `json:"passwords,omitempty"`
+	// HasSuperuser is set if CSM can log in as its own superuser.
+	HasSuperuser bool `json:"hasSuperuser,omitempty"`
+	// Lacks and UnknownLogins are set only for a secured cluster.
+	Lacks         Lacks          `json:"lacks,omitzero"`
+	UnknownLogins []UnknownLogin `json:"unknownLogins,omitempty"`
 	// Problem says why the survey failed. bundle.ReadUses reads it by its JSON name.
 	Problem string `json:"problem,omitempty"`
 	// LoginRefused is set if the survey failed because the ring does not know CSM's own password.

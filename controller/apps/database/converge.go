@@ -110,7 +110,7 @@ func (s *Service) settle(ctx context.Context, cluster string, through []ringdb.N
 	now := &round{incomplete: pace.see(all, s.Clock.Now()), cacheTime: max(actual.CacheTime, r.Status.EndsWithin)}
 	plan, waits := diff(actual, all), map[string][]string{}
 	if len(plan.Statements) > 0 {
-		if waits, err = s.send(ctx, r, node, all, plan.Statements, now); err != nil {
+		if waits, err = s.send(ctx, r, node, actual, all, plan.Statements, now); err != nil {
 			return settlement{}, r.explainReplicas(ctx, err)
 		}
 		if actual, _, err = r.read(ctx, []ringdb.Node{node}, all); err != nil {
@@ -150,29 +150,54 @@ func (s settlement) explain(left roles.Plan, after *round) {
 func diff(actual *roles.Ring, all []Role) roles.Plan {
 	var want []roles.Role
 	var drop []string
+	var personal roles.Plan
 	for _, r := range all {
-		if r.Live() {
+		switch {
+		case r.Source == FromShell:
+			own := actual.PersonalLogin(r.desired, r.Live())
+			personal.Statements, personal.Problems = append(personal.Statements, own.Statements...), append(personal.Problems, own.Problems...)
+		case r.Live():
 			want = append(want, r.desired)
-		} else if !r.foreign(actual) {
+		case !r.foreign(actual):
 			drop = append(drop, r.Name)
 		}
 	}
-	return roles.Diff(actual, want, drop)
+
+	plan := roles.Diff(actual, want, drop)
+	plan.Statements, plan.Problems = append(personal.Statements, plan.Statements...), append(personal.Problems, plan.Problems...)
+	return plan
+}
+
+// isOneTimeLogin reports whether CSM has made the role's name, which is never used again.
+func (r Role) isOneTimeLogin() bool { return r.Source == FromBundle || r.Source == FromShell }
+
+func (r Role) superuserTask() Task {
+	if r.Source == FromShell {
+		return TaskPersonalLogin
+	}
+	return TaskGrant
 }
 
 // foreign reports whether the ring has another's role of this name, and never had ours.
 func (r Role) foreign(actual *roles.Ring) bool {
+	if r.Source == FromShell { // its creator is CSM's superuser
+		return false
+	}
+
 	_, exists := actual.Roles[r.Name]
 	return exists && r.ActiveTime.IsZero() && !actual.Owns(r.Name)
 }
 
 // send runs the statements of a round in order, and returns Cassandra's refusals by role.
-func (s *Service) send(ctx context.Context, r *ring, node ringdb.Node, all []Role, list []roles.RoleStatement,
+func (s *Service) send(ctx context.Context, r *ring, node ringdb.Node, actual *roles.Ring, all []Role, list []roles.RoleStatement,
 	now *round) (map[string][]string, error) {
 	byName, refused, pace := map[string]Role{}, map[string][]string{}, s.paceOf(r.Cluster)
 	for _, role := range all {
 		byName[role.Name] = role
 	}
+	superuser := s.newSuperuserSession(r.Cluster)
+	defer superuser.close()
+
 	for _, statement := range list {
 		role, gives := byName[statement.Role], statement.Effect == roles.Gives
 		revoked := !role.Live() && !role.leftFile()
@@ -180,10 +205,16 @@ func (s *Service) send(ctx context.Context, r *ring, node ringdb.Node, all []Rol
 			continue
 		}
 		err := s.whileUnchanged(ctx, r.Cluster, role, func() error {
+			if role.Source == FromShell && !gives {
+				s.recordMade(ctx, role, actual)
+			}
+			if statement.BySuperuser {
+				return superuser.exec(ctx, role.superuserTask(), statement.CQL)
+			}
 			return r.On(ctx, node, func(c *ringdb.Conn) error { return c.Exec(ctx, statement.CQL) })
 		})
-		// A new bundle replaces nothing, and a stream of them must not put off revocations.
-		if gives && (role.Source != FromBundle || !role.ActiveTime.IsZero()) {
+		// A new bundle or personal login replaces nothing, and a stream of them must not put off revocations.
+		if gives && (!role.isOneTimeLogin() || !role.ActiveTime.IsZero()) {
 			if ringdb.Refused(err) {
 				now.failed = role.Name
 			} else {

@@ -67,8 +67,11 @@ func (s *Service) follow(ctx context.Context, cluster string) error {
 		return errUnfinished
 	}
 	logins, err := s.bundleLogins(ctx, cluster, actual, recorded)
+	superuser := s.newSuperuserSession(cluster)
+	defer superuser.close()
+
 	for _, l := range logins {
-		err = errors.Join(err, s.handOver(ctx, r, node, l, actual))
+		err = errors.Join(err, s.handOver(ctx, r, node, superuser, l, actual))
 		if want, outdated := l.redeclared(actual); outdated {
 			err = errors.Join(err, s.redeclare(ctx, cluster, l.Role, want, revision))
 		}
@@ -76,12 +79,19 @@ func (s *Service) follow(ctx context.Context, cluster string) error {
 	return err
 }
 
-func (s *Service) handOver(ctx context.Context, r *ring, node ringdb.Node, l bundleLogin, actual *roles.Ring) error {
+func (s *Service) handOver(ctx context.Context, r *ring, node ringdb.Node, superuser *superuserSession, l bundleLogin, actual *roles.Ring) error {
 	for _, h := range actual.Handovers(l.Name, l.application, l.siblings) {
 		if !h.Possible {
 			continue
 		}
-		if err := r.On(ctx, node, func(c *ringdb.Conn) error { return c.Exec(ctx, h.CQL) }); err != nil {
+
+		var err error
+		if h.BySuperuser {
+			err = superuser.exec(ctx, TaskPassOn, h.CQL)
+		} else {
+			err = r.On(ctx, node, func(c *ringdb.Conn) error { return c.Exec(ctx, h.CQL) })
+		}
+		if err != nil {
 			return err
 		}
 		s.Events.Record(ctx, eventPassOn.On(l.FullName).With("holder", l.Holder).With("statement", h.CQL))

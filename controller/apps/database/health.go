@@ -125,7 +125,7 @@ func (c Connection) Conditions(counts RoleCounts) (out []health.Condition) {
 			Fix("these people keep their access; correct the directory, or run {} and have it approved", "csm db apply"+flag),
 		problem(groupNotSynced, firstFew(failed)).Do("see `csm user directory test`; CSM keeps trying"),
 	}
-	return slices.DeleteFunc(out, func(c health.Condition) bool { return c.Message == "" })
+	return slices.DeleteFunc(append(out, c.securingConditions()...), func(c health.Condition) bool { return c.Message == "" })
 }
 
 // settingsCondition has no message if the settings lack nothing.

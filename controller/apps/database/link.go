@@ -39,6 +39,7 @@ type ring struct {
 	*ringdb.Pool
 	Connection
 	contactPoints []ringdb.Node
+	superuser     keptSuperuser
 }
 
 func (s *Service) open(ctx context.Context, cluster string) (*ring, error) {
@@ -64,6 +65,11 @@ func (s *Service) open(ctx context.Context, cluster string) (*ring, error) {
 	if err != nil {
 		return nil, err
 	}
+	superuser, err := s.keptSuperuser(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l := s.links[cluster]
@@ -77,7 +83,7 @@ func (s *Service) open(ctx context.Context, cluster string) (*ring, error) {
 		s.links[cluster] = l
 	}
 	l.lastUse = s.Clock.Now()
-	r := &ring{Pool: l.Pool, Connection: c}
+	r := &ring{Pool: l.Pool, Connection: c, superuser: superuser}
 	for _, i := range instances {
 		r.contactPoints = append(r.contactPoints, contactPoint(i))
 	}
@@ -139,6 +145,7 @@ func (r *ring) read(ctx context.Context, from []ringdb.Node, recorded []Role) (a
 	if err != nil {
 		return nil, node, r.explainReplicas(ctx, err)
 	}
+	actual.HasSuperuser = actual.TakesPasswords && r.superuser.isIn(actual, r.Role)
 	actual.Recorded = map[string]bool{}
 	for _, role := range recorded {
 		actual.Recorded[role.Name] = role.Source == FromBundle

@@ -34,10 +34,10 @@ const lossesWithin = 5 * time.Second
 
 // Losses names the logins that lose access if edit changes a role, or if the role ends where edit is nil. A ring that
 // cannot be read is no error, because it must not stop a revocation.
-func (s *Service) Losses(ctx context.Context, cluster, role string, edit func(*roles.Spec)) ([]string, error) {
+func (s *Service) Losses(ctx context.Context, changed Role, edit func(*roles.Spec)) ([]string, error) {
+	cluster, role := resource.Parent(changed.FullName), changed.Name
 	recorded, err := s.Roles(ctx, cluster)
-	i := slices.IndexFunc(recorded, func(r Role) bool { return r.Name == role && r.Live() })
-	if err != nil || i < 0 {
+	if err != nil || !changed.Live() {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, lossesWithin)
@@ -55,7 +55,7 @@ func (s *Service) Losses(ctx context.Context, cluster, role string, edit func(*r
 	if edit == nil {
 		return describeLosses(roles.Diff(actual, nil, []string{role}).Losses(), recorded), nil
 	}
-	want := recorded[i].desired
+	want := changed.desired
 	edit(&want.Spec)
 	want.Check(&config.Problems{}, "role") // for the normal form; the request itself reports problems
 	return describeLosses(roles.Diff(actual, []roles.Role{want}, nil).Losses(), recorded), nil

@@ -88,7 +88,8 @@ var (
 
 // Events lists the types of this package's audit events.
 var Events = []events.Type{eventConnect, eventSetUp, eventDisconnect, eventGroups, eventSet, eventActivate, eventDrift,
-	eventRepair, eventEnd, eventProve, eventHandBack, eventPassOn, eventReplicate}
+	eventRepair, eventEnd, eventProve, eventHandBack, eventPassOn, eventReplicate, eventKeepSuperuser, eventUseSuperuser,
+	eventChoose, eventEndPersonal}
 
 // Module returns the tables and commands.
 func Module() state.Module {
@@ -96,7 +97,8 @@ func Module() state.Module {
 		Name: "database",
 		Migrations: []state.Migration{{Number: Schema, SQL: tables, Opens: "Cassandra roles and grants as code (csm db)"},
 			{Number: schemaFormerRoles, SQL: formerRolesTable, Opens: "reconnecting a cluster under its previous role (csm db connect), " +
-				"and rotations that do not wait for the controllers' own certificates"}},
+				"and rotations that do not wait for the controllers' own certificates"},
+			{Number: schemaSecuring, SQL: securingTables, Opens: "CSM's own superuser, and personal logins of administrators"}},
 		Alterations: []state.Alteration{{Number: schemaUpdateRole, Opens: "changing a Cassandra role that belongs to no file"},
 			{Number: schemaExistingRings, Opens: "adopting and handing back Cassandra roles, their limits, and grants on functions and MBeans"},
 			{Number: schemaPasswordTimes, Opens: "noticing an old password of a Cassandra role also after the role has changed"}},
@@ -107,6 +109,10 @@ func Module() state.Module {
 			state.HandleSince(r, Schema, applyRoles)
 			state.HandleSince(r, Schema, applyReports)
 			state.HandleSince(r, schemaUpdateRole, applyUpdateRole)
+			state.HandleSince(r, state.Release13, applyKeepSuperuser)
+			state.HandleSince(r, state.Release13, applyChoices)
+			r.Audit(&clusterv1.KeepDatabaseSuperuser{}, eventKeepSuperuser)
+			r.Audit(&clusterv1.SetDatabaseChoices{}, eventChoose)
 			r.Audit(&clusterv1.UpdateDatabaseRole{}, eventSet)
 			r.Audit(&clusterv1.ConnectDatabase{}, eventConnect)
 			r.Audit(&clusterv1.DisconnectDatabase{}, eventDisconnect)
@@ -117,6 +123,8 @@ func Module() state.Module {
 			{Tables: "databases.cluster database_roles.cluster database_uses.cluster",
 				Readable: "Database roles with their holders and grants"},
 			{Tables: "database_former_roles.cluster", Since: schemaFormerRoles, Readable: "Names of CSM's previous database roles"},
+			{Tables: "database_choices.cluster database_reviews.cluster", Since: schemaSecuring, Readable: "Names of chosen database logins"},
+			{Tables: "database_superusers.cluster", Since: schemaSecuring, Protected: "Passwords of CSM's database superusers"},
 			{Tables: "databases", Protected: "Database passwords"},
 		},
 		DeleteTenant: refuseLiveRoles, DeleteOrder: 8,
@@ -157,7 +165,7 @@ func applyDisconnect(a *state.Apply, c *clusterv1.DisconnectDatabase) (*clusterv
 		return nil, err
 	}
 	var bundle string
-	live, err := state.Found(a.QueryRow(`SELECT holder FROM database_roles WHERE cluster = ? AND source = 'bundle'
+	live, err := state.Found(a.QueryRow(`SELECT holder FROM database_roles WHERE cluster = ? AND source IN ('bundle', 'shell')
 		AND state IN ('pending', 'active') ORDER BY role LIMIT 1`, c.Cluster).Scan(&bundle))
 	if err != nil {
 		return nil, err
@@ -172,7 +180,11 @@ func applyDisconnect(a *state.Apply, c *clusterv1.DisconnectDatabase) (*clusterv
 
 	a.Touch(state.Deleted, Name(c.Cluster))
 	a.Record(eventDisconnect.On(Name(c.Cluster)))
-	for _, table := range []string{"databases", "database_roles", "database_uses"} {
+	tables := []string{"databases", "database_roles", "database_uses"}
+	if a.InForce(state.Release13) {
+		tables = append(tables, "database_superusers", "database_choices", "database_reviews")
+	}
+	for _, table := range tables {
 		if _, err := a.Exec(`DELETE FROM `+table+` WHERE cluster = ?`, c.Cluster); err != nil {
 			return nil, err
 		}

@@ -30,7 +30,7 @@ func (r Role) judgeEnded(ring *roles.Ring) (phase string, _ Progress) {
 
 	switch {
 	case !exists:
-	case isOlderThanItsEnd, isOwned && r.Source == FromBundle: // a bundle's name is never used again
+	case isOlderThanItsEnd, isOwned && r.Source == FromBundle, r.Source == FromShell: // such a name is never used again
 		return Ending, Progress{}
 	case isOwned:
 		const problem = "it exists again, although CSM has ended it; drop it, or declare it"
@@ -41,7 +41,7 @@ func (r Role) judgeEnded(ring *roles.Ring) (phase string, _ Progress) {
 
 // passwordTimeIn is zero for a bundle, whose password is part of its declaration.
 func (r Role) passwordTimeIn(ring *roles.Ring) time.Time {
-	if r.Source == FromBundle {
+	if r.isOneTimeLogin() {
 		return time.Time{}
 	}
 	return ring.Roles[r.Name].Written
@@ -64,26 +64,28 @@ type SeenPassword struct {
 	// Newest is the latest write that a survey has seen. IsOld is true if the ring now has an earlier one.
 	Newest time.Time `json:"newest"`
 	IsOld  bool      `json:"isOld,omitempty"`
+	// IsOwned is false for a superuser.
+	IsOwned bool `json:"isOwned,omitempty"`
 }
 
 // seePasswords follows the superusers, and the applications that CSM owns without a record. Those are the roles of the passwords file.
 func seePasswords(before map[string]SeenPassword, ring *roles.Ring, recorded []Role) map[string]SeenPassword {
 	isRecorded := map[string]bool{}
 	for _, r := range recorded {
-		isRecorded[r.Name] = r.Live() || r.Source == FromBundle
+		isRecorded[r.Name] = r.Live() || r.isOneTimeLogin()
 	}
 
 	now := map[string]SeenPassword{}
 	for _, name := range slices.Sorted(maps.Keys(ring.Roles)) {
 		actual, newest := ring.Roles[name], before[name].Newest
 		switch {
-		case !actual.Login, actual.PasswordHash == "", isRecorded[name]:
+		case !actual.Login, actual.PasswordHash == "", isRecorded[name], name == roles.SuperuserRole(ring.Manager):
 		case !actual.Superuser && !ring.Owns(name):
 		case len(now) == maxSeenPasswords, roles.NameProblem(name) != "":
 		case actual.Written.Before(newest):
-			now[name] = SeenPassword{Newest: newest, IsOld: true}
+			now[name] = SeenPassword{Newest: newest, IsOld: true, IsOwned: !actual.Superuser}
 		default:
-			now[name] = SeenPassword{Newest: actual.Written}
+			now[name] = SeenPassword{Newest: actual.Written, IsOwned: !actual.Superuser}
 		}
 	}
 	return now
@@ -114,7 +116,7 @@ func (c Connection) revivedConditions(counts RoleCounts) []health.Condition {
 	case len(old) > 0:
 		return []health.Condition{accessRevived.On(Name(c.Cluster), "roles with a password that had been replaced, as after a restore of "+
 			"Cassandra: %s", firstFew(old)).
-			Fix("run {}; if the superuser is among them, add --password-file with its old password", "csm db change-passwords"+flag)}
+			Fix("run {}", "csm db change-passwords"+flag)}
 	case counts.revived > 0:
 		return []health.Condition{accessRevived.On(Name(c.Cluster), "roles that may give access that has ended: %d, such as %s",
 			counts.revived, counts.firstRevived).

@@ -32,6 +32,8 @@ const (
 	FromGroup  = "group"
 	FromAPI    = "api"
 	FromBundle = "bundle"
+	// FromShell is an administrator's personal superuser.
+	FromShell = "shell"
 )
 
 // Role is a Cassandra role that CSM owns.
@@ -39,8 +41,8 @@ type Role struct {
 	// FullName is the resource name. Name, in Spec, is the name in Cassandra.
 	FullName string `json:"name" example:"tenants/default/clusters/prod-eu/databaseRoles/shop_reader"`
 	roles.Spec
-	Source string `json:"source" enum:"file,group,api,bundle"`
-	Holder string `json:"holder,omitempty" doc:"the bundle or the directory user that the role is for"`
+	Source string `json:"source" enum:"file,group,api,bundle,shell"`
+	Holder string `json:"holder,omitempty" doc:"the bundle or the person that the role is for"`
 	State  string `json:"state" enum:"pending,active,ending,ended"`
 	Progress
 	EndReason   string    `json:"endReason,omitempty"`
@@ -79,6 +81,9 @@ type EndProof struct {
 
 // Live reports whether the role should exist.
 func (r Role) Live() bool { return r.State == Pending || r.State == Active }
+
+// PasswordHash returns the hash that the role must have, or "" if CSM does not set its password.
+func (r Role) PasswordHash() string { return r.desired.PasswordHash }
 
 // RoleName returns the resource name of a role. A role name that is no valid ID is replaced by its hash.
 func RoleName(cluster, role string) string {

@@ -139,6 +139,11 @@ func (s *Service) SetUpIn(ctx context.Context, conn *ringdb.Conn, cluster string
 			return nil, err
 		}
 	}
+	if request.NewPassword {
+		if err := s.replaceSuperuserPassword(ctx, conn, c, actor); err != nil {
+			return nil, err
+		}
+	}
 	event := eventSetUp.On(Name(cluster)).With("superuser", request.Superuser).With("role", c.Role).
 		With("keyspaces", strings.Join(setup.Keyspaces, ", "))
 	event.Actor = actor
@@ -214,6 +219,8 @@ func (s *Service) logInAsSuperuser(ctx context.Context, c Connection, instances 
 // OwnRole is one of CSM's login roles, as the tables of system_auth hold it.
 type OwnRole struct {
 	Name, PasswordHash string
+	Superuser          bool
+	Identities         []string
 	// Permissions are by resource.
 	Permissions map[string][]string
 }
@@ -237,5 +244,7 @@ func (s *Service) OwnRoles(ctx context.Context, cluster, actor string) ([]OwnRol
 	}
 	_, hash, err := s.agentPassword(ctx, c)
 	agents, permissions := roles.AgentRole(c.Role), setup.Permissions()
-	return []OwnRole{{c.Role, c.passwordHash, permissions[c.Role]}, {agents, hash, permissions[agents]}}, err
+	return []OwnRole{
+		{Name: c.Role, PasswordHash: c.passwordHash, Identities: []string{setup.Identity}, Permissions: permissions[c.Role]},
+		{Name: agents, PasswordHash: hash, Permissions: permissions[agents]}}, err
 }

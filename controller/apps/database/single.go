@@ -98,7 +98,7 @@ func (s *Service) checkLogin(ctx context.Context, cluster string, l Login) (role
 }
 
 // checkRole returns a role in its normal form, with the password that it has, if the ring would accept it.
-func (s *Service) checkRole(ctx context.Context, cluster string, spec roles.Spec) (roles.Role, error) {
+func (s *Service) checkRole(ctx context.Context, cluster string, spec roles.Spec, declaresFunctions bool) (roles.Role, error) {
 	if err := s.checkInForce(roles.Role{Spec: spec}); err != nil { // not in checkLogin: a renewal cannot wait for an upgrade
 		return roles.Role{}, err
 	}
@@ -113,6 +113,7 @@ func (s *Service) checkRole(ctx context.Context, cluster string, spec roles.Spec
 		return want, err
 	}
 
+	want.DeclaresFunctions = declaresFunctions
 	diff := roles.Diff(actual, []roles.Role{want}, nil)
 	if len(diff.ClosedKeyspaces) > 0 {
 		return want, fault.From(refusal(diff.Problems)).Do("run `csm db connect -c %s --keyspace '%s' -T %s`, and try again",
@@ -199,7 +200,11 @@ func (s *Service) Ensure(ctx context.Context, cluster string, l Login, actor str
 	case r.State != Pending:
 		return r.conflict(FromBundle)
 	}
-	return fault.New(fault.Unavailable, "role-pending", "the cluster does not have the role %q yet: %s", l.Role,
+	return errPending(r)
+}
+
+func errPending(r Role) error {
+	return fault.New(fault.Unavailable, "role-pending", "the cluster does not have the role %q yet: %s", r.Name,
 		cmp.Or(r.Problem, "the leader is busy with other roles")).Do("try again")
 }
 
@@ -217,7 +222,7 @@ func SetExpiry(a *state.Apply, cluster, role string, expireMs int64) error {
 
 // Create records a role that belongs to no file.
 func (s *Service) Create(ctx context.Context, cluster string, spec roles.Spec, actor string) error {
-	want, err := s.checkRole(ctx, cluster, spec)
+	want, err := s.checkRole(ctx, cluster, spec, false)
 	if err != nil {
 		return err
 	}

@@ -146,11 +146,14 @@ func (s *Service) inspectRing(ctx context.Context, r *ring, cluster string, stat
 	if err != nil {
 		return err
 	}
-	status.MayReplicate = actual.MayReplicate()
+	status.MayReplicate, status.HasSuperuser = actual.MayReplicate(), actual.HasSuperuser
 	if status.DefaultPassword, err = s.hasUnwatchedDefaultPassword(ctx, cluster, actual); err != nil {
 		return err
 	}
 	status.Passwords = seePasswords(status.Passwords, actual, recorded)
+	if err := s.inspectSecuring(ctx, cluster, actual, status); err != nil {
+		return err
+	}
 	status.Broad = describeBroadAccess(actual, recorded)
 	logins, err := s.bundleLogins(ctx, cluster, actual, recorded)
 	if err != nil {

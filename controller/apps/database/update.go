@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -20,7 +21,7 @@ func (s *Service) Update(ctx context.Context, name string, edit func(*roles.Spec
 		return Role{}, err
 	}
 	unchanged := &clusterv1.Precondition{Resource: name, Revision: s.Store.Applied()}
-	r, err := s.RoleByName(ctx, name)
+	r, err := s.OwnedRole(ctx, name)
 	if err != nil {
 		return r, err
 	}
@@ -28,12 +29,18 @@ func (s *Service) Update(ctx context.Context, name string, edit func(*roles.Spec
 		return r, err
 	}
 	edit(&r.Spec)
-	want, err := s.checkRole(ctx, resource.Parent(name), r.Spec)
+	want, err := s.checkRole(ctx, resource.Parent(name), r.Spec, r.desired.DeclaresFunctions)
 	if err != nil {
 		return r, err
 	}
-	if _, err := s.Log.Propose(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(name, "tenants"), Precondition: unchanged,
-		Command: &clusterv1.UpdateDatabaseRole{Name: name, Spec: encode(want)}}); err != nil {
+
+	p := state.Proposal{Actor: actor, Tenant: resource.Segment(name, "tenants"), Precondition: unchanged,
+		Command: &clusterv1.UpdateDatabaseRole{Name: name, Spec: encode(want)}}
+	if !r.isDeclared() {
+		p.Command = &clusterv1.SetDatabaseRoles{Cluster: resource.Parent(name),
+			Changes: []*clusterv1.DatabaseRoleChange{{Role: r.Name, Source: FromAPI, Spec: encode(want)}}}
+	}
+	if _, err := s.Log.Propose(ctx, p); err != nil {
 		return r, err
 	}
 	return s.Await(ctx, resource.Parent(name), r.Name)
@@ -42,11 +49,28 @@ func (s *Service) Update(ctx context.Context, name string, edit func(*roles.Spec
 func (r Role) checkChangeable() error {
 	switch {
 	case r.Source != FromAPI:
-		return fault.New(fault.Conflict, "other-source", "the role %q has the source %s", r.Name, r.Source).Do("change it there")
+		return r.errOtherSource()
 	case !r.Live():
 		return fault.New(fault.Conflict, "role-ended", "the role %q has ended: %s", r.Name, r.EndReason).Do("create it again")
 	}
 	return nil
+}
+
+func (r Role) errOtherSource() error {
+	return fault.New(fault.Conflict, "other-source", "the role %q has the source %s", r.Name, r.Source).Do("change it there")
+}
+
+// Delete is End for a role that OwnedRole has returned.
+func (s *Service) Delete(ctx context.Context, r Role, actor string) error {
+	cluster := resource.Parent(r.FullName)
+	if r.isDeclared() {
+		return s.End(ctx, cluster, r.Name, "deleted", actor)
+	}
+
+	// Only a declared role can end. The command declares it without any access, so there is nothing to approve.
+	return s.change(approval.Exempt(ctx), cluster, actor, []*clusterv1.DatabaseRoleChange{
+		{Role: r.Name, Source: FromAPI, Spec: encode(roles.Role{Spec: roles.Spec{Name: r.Name}})},
+		{Role: r.Name, Source: FromAPI, Reason: "deleted"}}, 0)
 }
 
 func applyUpdateRole(a *state.Apply, c *clusterv1.UpdateDatabaseRole) (*clusterv1.Empty, error) {

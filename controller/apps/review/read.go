@@ -32,7 +32,7 @@ type AccessReview struct {
 // Login is a role that could log in when a review began.
 type Login struct {
 	Role        string    `json:"role" example:"alice@corp"`
-	Source      string    `json:"source" enum:"file,group,api,bundle,foreign" doc:"foreign: CSM does not own the role"`
+	Source      string    `json:"source" enum:"file,group,api,bundle,shell,foreign" doc:"foreign: CSM does not own the role"`
 	Holder      string    `json:"holder,omitempty" doc:"the bundle or the directory user"`
 	Owner       string    `json:"owner,omitempty" doc:"subject that decides"`
 	Identities  []string  `json:"identities,omitempty"`

@@ -19,8 +19,10 @@ const readRolesFor = 10 * time.Second
 // RingRoles is what system_auth holds now.
 type RingRoles struct {
 	Names []string
-	// Superusers can log in. They do not include cassandra.
-	Superusers []string
+	// Logins have a password, and Superusers can log in. Neither includes cassandra, or a role that CSM keeps or has declared.
+	Logins, Superusers []string
+	// HasOwnSuperuser is true if CSM can log in as its own superuser. Without one, LacksOwnSuperuser is false if that was a choice.
+	HasOwnSuperuser, LacksOwnSuperuser, LacksChosenAccess bool
 	// DefaultRoleActive is true if cassandra can log in or is a superuser.
 	DefaultRoleActive bool
 	Replicated        bool

@@ -170,7 +170,7 @@ func (s step) rolesWithoutRights() (out []Reason) {
 		hasRights := isBundle || slices.Contains(s.Secure.Covered, c.User)
 		if canary.IsLoggedIn(c) && !hasRights {
 			out = append(out, clientReason(c, "role-without-rights", "has a new role, which may have no permissions",
-				"run "+s.secureCommand()+" again, which grants them"))
+				"run "+s.secureCommand()+" again, which grants them; if the cluster had no logins, add --app with its name"))
 		}
 	}
 	return out

@@ -32,11 +32,20 @@ type RingLogin struct {
 	Password string `json:"password" minLength:"1" maxLength:"1024" example:"X7KQ2M4ZP6RW3TBN5VHC2JDA4F"`
 }
 
+// RingGrant names the keyspaces that a login may use.
+type RingGrant struct {
+	Role      string   `json:"role" minLength:"1" maxLength:"128" example:"orders"`
+	Keyspaces []string `json:"keyspaces" minItems:"1" maxItems:"100" example:"[\"shop\"]" doc:"also CREATE for keyspaces that it creates, or * for all"`
+}
+
 // RingLogins are the passwords that a person holds. The controllers keep them in memory while they write, and store none.
 type RingLogins struct {
 	Superuser    *RingLogin  `json:"superuser,omitempty" doc:"the new superuser; another password replaces a lost one"`
-	Applications []RingLogin `json:"applications,omitempty" maxItems:"50" doc:"roles to create, with access to all keyspaces"`
+	Applications []RingLogin `json:"applications,omitempty" maxItems:"50" doc:"roles to create"`
 	Current      *RingLogin  `json:"current,omitempty" doc:"an existing superuser, if the role cassandra has lost its default password"`
+
+	Keep   []string    `json:"keep,omitempty" maxItems:"50" doc:"existing logins that stay on a ring that had no logins"`
+	Grants []RingGrant `json:"grants,omitempty" maxItems:"50" doc:"default: the existing keyspaces and CREATE at the first securing, later none"`
 }
 
 // RoleWork is what is due on the roles of a ring. All of it can be repeated.
@@ -49,6 +58,12 @@ type RoleWork struct {
 	Replicate, KeepAccess bool
 	// Connect creates the roles of CSM. Finish completes them by a superuser's login, and Retire then ends the role cassandra.
 	Connect, Finish, Retire bool
+	// OwnSuperuser, Review and MakesSuperuser are the stages csm-superuser, chosen-access and superuser.
+	OwnSuperuser, Review, MakesSuperuser bool
+	// IsFirst is as in isFirstSecuring, and WasOpen as in wasOpen. RolesWritten is false for a run's first request.
+	IsFirst, WasOpen, RolesWritten bool
+	// Known are the roles that earlier runs have created.
+	Known []string
 	// Warn tells the caller of a change that it may not expect. It may be nil.
 	Warn func(text string) `json:"-"`
 }
@@ -84,7 +99,17 @@ func (m Migrations) SetLogins(ctx context.Context, name string, logins RingLogin
 		if err != nil {
 			return RoleWork{}, err
 		}
+		history, err := readHistory(ctx, q, r.Spec.Cluster)
+		if err != nil {
+			return RoleWork{}, err
+		}
+
 		work, err := r.roleWork(f, logins, actor)
+		for _, earlier := range history {
+			if earlier.Secure != nil {
+				work.Known = append(work.Known, earlier.Secure.Created...)
+			}
+		}
 		return work, cmp.Or(*f.clientsErr, err)
 	})
 	if err != nil || state.OnlyTries(ctx) {
@@ -93,6 +118,9 @@ func (m Migrations) SetLogins(ctx context.Context, name string, logins RingLogin
 	c := &clusterv1.RecordMigrationRoles{Migration: name, Finished: work.Finish}
 	for _, l := range work.New() {
 		c.Created = append(c.Created, l.Role)
+	}
+	if work.WasOpen {
+		c.Created = append(c.Created, work.Keep...)
 	}
 	if c.Covered, err = write(ctx, work); err != nil {
 		return err
@@ -129,6 +157,7 @@ func (r *run) roleWork(f facts, logins RingLogins, actor string) (w RoleWork, er
 		return w, fault.New(fault.Refused, "frozen", "%s", slices.Min(slices.Collect(maps.Values(f.frozen))))
 	case s.skips(StageSuperuser):
 		logins.Superuser = nil
+	case !s.runs(StageSuperuser): // CSM may have its own
 	case logins.Superuser == nil && (logins.Current == nil || logins.Current.Role == tlschange.DefaultRole):
 		return w, fault.New(fault.Invalid, "bad-login", "the new superuser is missing").Do("send its role and password")
 	}
@@ -136,7 +165,9 @@ func (r *run) roleWork(f facts, logins RingLogins, actor string) (w RoleWork, er
 	finish := asked && s.Finishing
 	return RoleWork{Cluster: r.Spec.Cluster, Actor: actor, RingLogins: logins, Created: s.Created, Covered: s.Covered,
 		Replicate: s.runs(StageReplication) && !s.RolesWritten, KeepAccess: s.runs(StagePermissions) && !s.Finishing,
-		Connect: !s.skips(StageLogins), Finish: finish, Retire: finish && s.runs(StageRetire)}, nil
+		Connect: !s.skips(StageLogins), Finish: finish, Retire: finish && s.runs(StageRetire),
+		OwnSuperuser: slices.Contains(r.Spec.Doors, StageOwnSuperuser), Review: slices.Contains(r.Spec.Doors, StageChosenAccess),
+		MakesSuperuser: s.runs(StageSuperuser), IsFirst: r.isFirstSecuring(), WasOpen: r.wasOpen(), RolesWritten: s.RolesWritten}, nil
 }
 
 func applyRoles(a *state.Apply, c *clusterv1.RecordMigrationRoles) (*clusterv1.MigrationReply, error) {

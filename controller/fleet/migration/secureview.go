@@ -24,6 +24,9 @@ type SecurePlan struct {
 	Roles     []string         `json:"roles,omitempty" doc:"the roles that the ring has, if CSM can read them"`
 	HostNames []AddedHostNames `json:"hostNames,omitempty" doc:"add these to the names of the nodes before the start"`
 
+	Unchosen     []string `json:"unchosen,omitempty" doc:"the logins that lose their access, unless setLogins keeps them"`
+	HasSuperuser bool     `json:"hasSuperuser,omitempty" doc:"CSM has its own superuser on the ring, so the run needs no password"`
+
 	CanSkip []string `json:"canSkip,omitempty" doc:"the stages that skip takes"`
 	CanAdd  []string `json:"canAdd,omitempty" doc:"the stages that add takes"`
 
@@ -103,7 +106,8 @@ func (r *run) describeStages() (out []SecureStage) {
 			v.Title = "require mutual TLS between nodes, and TLS from clients"
 		}
 
-		areRolesDone := x.set == nil && s.RolesWritten && (x.name != StageRetire || s.RolesFinished)
+		comesLast := x.name == StageRetire || x.name == StageChosenAccess
+		areRolesDone := x.set == nil && s.RolesWritten && (!comesLast || s.RolesFinished)
 
 		switch {
 		case x.isRare && !r.has(x):
@@ -141,8 +145,9 @@ func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
 	v.brief = len(d.briefClients())
 	v.CanSkip, v.CanAdd = stageNames(func(*stage) bool { return true }), stageNames((*stage).canBeAdded)
 	if d.roles != nil {
-		v.Roles = d.roles.Names
+		v.Roles, v.HasSuperuser = d.roles.Names, d.roles.HasOwnSuperuser
 	}
+	v.Unchosen = d.unchosenLogins()
 
 	impact := d.impactOnClients(d.members, tlschange.Encrypt, tlschange.Require)
 	for _, c := range d.presentApplications() {

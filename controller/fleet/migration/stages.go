@@ -19,6 +19,8 @@ const (
 	StageRetire       = "retire"
 	StageEndpoints    = "endpoints"
 	StageLocalLogins  = "local-logins"
+	StageOwnSuperuser = "csm-superuser"
+	StageChosenAccess = "chosen-access"
 
 	StageClientCertificates = tlschange.ClientCertificates
 )
@@ -112,7 +114,7 @@ func init() {
 		warn:        (*draft).warnOfLogins,
 	}, {
 		name:        StagePermissions,
-		title:       "check permissions; applications keep access to all keyspaces",
+		title:       "check permissions; applications keep their keyspaces",
 		needs:       []string{StageCertificates, StageLogins},
 		set:         inLastPass(checkPermissions),
 		shownBy:     func(s settings) bool { return s.Access.Known() && s.Access.Authorizer != tlschange.NoPermissions },
@@ -135,6 +137,25 @@ func init() {
 		protections: []string{tlschange.NoDefaultPassword},
 		attempts:    []string{tlschange.TryDefaultPassword},
 		warn:        (*draft).warnOfRetirement,
+	}, {
+		name:        StageOwnSuperuser,
+		title:       "give CSM a superuser of its own, so that later work needs no password",
+		back:        "DROP ROLE, as another superuser",
+		needs:       []string{StageSuperuser, StageLogins},
+		obstacle:    (*draft).whyNoAccessStage,
+		isDefault:   (*draft).lacksOwnSuperuser,
+		isRare:      true,
+		writesRoles: true,
+	}, {
+		name:        StageChosenAccess,
+		title:       "let in only the logins that you choose, each to its keyspaces by name",
+		back:        "ALTER ROLE and GRANT, as a superuser",
+		needs:       []string{StageLogins},
+		obstacle:    (*draft).whyNoAccessStage,
+		isDefault:   (*draft).lacksChosenAccess,
+		isRare:      true,
+		writesRoles: true,
+		warn:        (*draft).warnOfChosenAccess,
 	}, {
 		name:        tlschange.NodesOnly,
 		title:       "let the internode port trust only a CA of this cluster's nodes",

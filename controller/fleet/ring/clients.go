@@ -74,6 +74,8 @@ type Look struct {
 	// History is nil if the agent is older. Tools are those that it has recognised. Both are shared, and must not be modified.
 	History *agentv1.ClientHistory `json:"-"`
 	Tools   []*agentv1.SeenTool    `json:"-"`
+	// Logins is nil unless the node is a seed without an authenticator.
+	Logins *agentv1.SeenLogins `json:"-"`
 
 	// The clients that were last written at listed were seen again at confirmed.
 	listed, confirmed time.Time
@@ -178,7 +180,7 @@ func readClientLooks(ctx context.Context, q state.Querier, first, last string) (
 		if err := proto.Unmarshal(encoded, &f); err != nil {
 			return l, fault.Wrap(err, fault.Internal, "bad-row", "the clients of %s cannot be read", l.Node)
 		}
-		l.History, l.Tools = f.History, f.Tools
+		l.History, l.Tools, l.Logins = f.History, f.Tools, f.Logins
 		return l, nil
 	}, `SELECT n.name, coalesce(l.looked_ms, 0), coalesce(l.reason, 'not-told'), coalesce(l.unseen, 'its agent has not told yet'), coalesce(l.truncated, 0), coalesce(l.fresh_unseen, ''),
 		coalesce(c.listed_ms, 0), coalesce(l.seen_ms, 0), l.facts

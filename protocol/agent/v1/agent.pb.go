@@ -1791,7 +1791,9 @@ type ClientFacts struct {
 	// Absent from older agents.
 	History *ClientHistory `protobuf:"bytes,114,opt,name=history,proto3" json:"history,omitempty"`
 	// The tools that the agent has recognised since it started, each once, sorted by name.
-	Tools         []*SeenTool `protobuf:"bytes,115,rep,name=tools,proto3" json:"tools,omitempty"`
+	Tools []*SeenTool `protobuf:"bytes,115,rep,name=tools,proto3" json:"tools,omitempty"`
+	// Only from a seed that asks for no login.
+	Logins        *SeenLogins `protobuf:"bytes,116,opt,name=logins,proto3" json:"logins,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1910,6 +1912,120 @@ func (x *ClientFacts) GetTools() []*SeenTool {
 	return nil
 }
 
+func (x *ClientFacts) GetLogins() *SeenLogins {
+	if x != nil {
+		return x.Logins
+	}
+	return nil
+}
+
+// SeenLogins are the roles that could log in if the node had an authenticator.
+type SeenLogins struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Roles []*SeenLogin           `protobuf:"bytes,1,rep,name=roles,proto3" json:"roles,omitempty"`
+	// There are more than are told.
+	Truncated     bool `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeenLogins) Reset() {
+	*x = SeenLogins{}
+	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeenLogins) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeenLogins) ProtoMessage() {}
+
+func (x *SeenLogins) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeenLogins.ProtoReflect.Descriptor instead.
+func (*SeenLogins) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *SeenLogins) GetRoles() []*SeenLogin {
+	if x != nil {
+		return x.Roles
+	}
+	return nil
+}
+
+func (x *SeenLogins) GetTruncated() bool {
+	if x != nil {
+		return x.Truncated
+	}
+	return false
+}
+
+// SeenLogin is a role in system_auth that can log in.
+type SeenLogin struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Role          string                 `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
+	Superuser     bool                   `protobuf:"varint,2,opt,name=superuser,proto3" json:"superuser,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeenLogin) Reset() {
+	*x = SeenLogin{}
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeenLogin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeenLogin) ProtoMessage() {}
+
+func (x *SeenLogin) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeenLogin.ProtoReflect.Descriptor instead.
+func (*SeenLogin) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SeenLogin) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *SeenLogin) GetSuperuser() bool {
+	if x != nil {
+		return x.Superuser
+	}
+	return false
+}
+
 // ClientHistory is what Cassandra's own record of client addresses adds to the lists of connected clients.
 type ClientHistory struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1927,7 +2043,7 @@ type ClientHistory struct {
 
 func (x *ClientHistory) Reset() {
 	*x = ClientHistory{}
-	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1939,7 +2055,7 @@ func (x *ClientHistory) String() string {
 func (*ClientHistory) ProtoMessage() {}
 
 func (x *ClientHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2068,7 @@ func (x *ClientHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientHistory.ProtoReflect.Descriptor instead.
 func (*ClientHistory) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ClientHistory) GetClients() []*BriefClient {
@@ -1996,7 +2112,7 @@ type BriefClient struct {
 
 func (x *BriefClient) Reset() {
 	*x = BriefClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2008,7 +2124,7 @@ func (x *BriefClient) String() string {
 func (*BriefClient) ProtoMessage() {}
 
 func (x *BriefClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2021,7 +2137,7 @@ func (x *BriefClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BriefClient.ProtoReflect.Descriptor instead.
 func (*BriefClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BriefClient) GetAddress() []byte {
@@ -2051,7 +2167,7 @@ type SeenTool struct {
 
 func (x *SeenTool) Reset() {
 	*x = SeenTool{}
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +2179,7 @@ func (x *SeenTool) String() string {
 func (*SeenTool) ProtoMessage() {}
 
 func (x *SeenTool) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2076,7 +2192,7 @@ func (x *SeenTool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenTool.ProtoReflect.Descriptor instead.
 func (*SeenTool) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SeenTool) GetName() string {
@@ -2115,7 +2231,7 @@ type SeenClient struct {
 
 func (x *SeenClient) Reset() {
 	*x = SeenClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2127,7 +2243,7 @@ func (x *SeenClient) String() string {
 func (*SeenClient) ProtoMessage() {}
 
 func (x *SeenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2140,7 +2256,7 @@ func (x *SeenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenClient.ProtoReflect.Descriptor instead.
 func (*SeenClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SeenClient) GetAddress() []byte {
@@ -2229,7 +2345,7 @@ type HealthFacts struct {
 
 func (x *HealthFacts) Reset() {
 	*x = HealthFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2357,7 @@ func (x *HealthFacts) String() string {
 func (*HealthFacts) ProtoMessage() {}
 
 func (x *HealthFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2370,7 @@ func (x *HealthFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthFacts.ProtoReflect.Descriptor instead.
 func (*HealthFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HealthFacts) GetTime() *timestamppb.Timestamp {
@@ -2354,7 +2470,7 @@ type Hints struct {
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2482,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2495,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Hints) GetHostIds() [][]byte {
@@ -2414,7 +2530,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2426,7 +2542,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2439,7 +2555,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Placement) GetReplicas() uint32 {
@@ -2485,7 +2601,7 @@ type RangeProbe struct {
 
 func (x *RangeProbe) Reset() {
 	*x = RangeProbe{}
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2497,7 +2613,7 @@ func (x *RangeProbe) String() string {
 func (*RangeProbe) ProtoMessage() {}
 
 func (x *RangeProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2510,7 +2626,7 @@ func (x *RangeProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeProbe.ProtoReflect.Descriptor instead.
 func (*RangeProbe) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RangeProbe) GetHostId() []byte {
@@ -2562,7 +2678,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2574,7 +2690,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2587,7 +2703,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ProbeAnswer) GetConsistency() string {
@@ -2625,7 +2741,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2637,7 +2753,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2650,7 +2766,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Work) GetKind() string {
@@ -2686,7 +2802,7 @@ type PlaintextClient struct {
 
 func (x *PlaintextClient) Reset() {
 	*x = PlaintextClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2698,7 +2814,7 @@ func (x *PlaintextClient) String() string {
 func (*PlaintextClient) ProtoMessage() {}
 
 func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2711,7 +2827,7 @@ func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaintextClient.ProtoReflect.Descriptor instead.
 func (*PlaintextClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PlaintextClient) GetAddress() string {
@@ -2756,7 +2872,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2768,7 +2884,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2781,7 +2897,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Finding) GetCode() string {
@@ -2845,7 +2961,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2857,7 +2973,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2870,7 +2986,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Port) GetKind() PortKind {
@@ -2935,7 +3051,7 @@ type StoreFacts struct {
 
 func (x *StoreFacts) Reset() {
 	*x = StoreFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2947,7 +3063,7 @@ func (x *StoreFacts) String() string {
 func (*StoreFacts) ProtoMessage() {}
 
 func (x *StoreFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2960,7 +3076,7 @@ func (x *StoreFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreFacts.ProtoReflect.Descriptor instead.
 func (*StoreFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StoreFacts) GetStore() string {
@@ -3132,7 +3248,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3144,7 +3260,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3157,7 +3273,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JoinRequest) GetMethod() string {
@@ -3255,7 +3371,7 @@ type Possession struct {
 
 func (x *Possession) Reset() {
 	*x = Possession{}
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3267,7 +3383,7 @@ func (x *Possession) String() string {
 func (*Possession) ProtoMessage() {}
 
 func (x *Possession) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3280,7 +3396,7 @@ func (x *Possession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Possession.ProtoReflect.Descriptor instead.
 func (*Possession) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Possession) GetChain() [][]byte {
@@ -3315,7 +3431,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3327,7 +3443,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3340,7 +3456,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JoinResponse) GetNode() string {
@@ -3395,7 +3511,7 @@ type RenewIdentityRequest struct {
 
 func (x *RenewIdentityRequest) Reset() {
 	*x = RenewIdentityRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3407,7 +3523,7 @@ func (x *RenewIdentityRequest) String() string {
 func (*RenewIdentityRequest) ProtoMessage() {}
 
 func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3420,7 +3536,7 @@ func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityRequest.ProtoReflect.Descriptor instead.
 func (*RenewIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RenewIdentityRequest) GetCsr() []byte {
@@ -3441,7 +3557,7 @@ type RenewIdentityResponse struct {
 
 func (x *RenewIdentityResponse) Reset() {
 	*x = RenewIdentityResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3453,7 +3569,7 @@ func (x *RenewIdentityResponse) String() string {
 func (*RenewIdentityResponse) ProtoMessage() {}
 
 func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3466,7 +3582,7 @@ func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityResponse.ProtoReflect.Descriptor instead.
 func (*RenewIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RenewIdentityResponse) GetChain() [][]byte {
@@ -3497,7 +3613,7 @@ type SyncRequest struct {
 
 func (x *SyncRequest) Reset() {
 	*x = SyncRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3509,7 +3625,7 @@ func (x *SyncRequest) String() string {
 func (*SyncRequest) ProtoMessage() {}
 
 func (x *SyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3522,7 +3638,7 @@ func (x *SyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRequest.ProtoReflect.Descriptor instead.
 func (*SyncRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SyncRequest) GetMessage() isSyncRequest_Message {
@@ -3584,7 +3700,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3596,7 +3712,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3609,7 +3725,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Hello) GetAgent() *AgentFacts {
@@ -3675,7 +3791,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3687,7 +3803,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3700,7 +3816,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Report) GetAgent() *AgentFacts {
@@ -3770,7 +3886,7 @@ type SyncResponse struct {
 
 func (x *SyncResponse) Reset() {
 	*x = SyncResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3782,7 +3898,7 @@ func (x *SyncResponse) String() string {
 func (*SyncResponse) ProtoMessage() {}
 
 func (x *SyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3795,7 +3911,7 @@ func (x *SyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncResponse.ProtoReflect.Descriptor instead.
 func (*SyncResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SyncResponse) GetMessage() isSyncResponse_Message {
@@ -3942,7 +4058,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3954,7 +4070,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3967,7 +4083,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Target) GetNode() string {
@@ -4112,7 +4228,7 @@ type Frozen struct {
 
 func (x *Frozen) Reset() {
 	*x = Frozen{}
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4124,7 +4240,7 @@ func (x *Frozen) String() string {
 func (*Frozen) ProtoMessage() {}
 
 func (x *Frozen) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4137,7 +4253,7 @@ func (x *Frozen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frozen.ProtoReflect.Descriptor instead.
 func (*Frozen) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Frozen) GetActive() bool {
@@ -4218,7 +4334,7 @@ type StoreTarget struct {
 
 func (x *StoreTarget) Reset() {
 	*x = StoreTarget{}
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4230,7 +4346,7 @@ func (x *StoreTarget) String() string {
 func (*StoreTarget) ProtoMessage() {}
 
 func (x *StoreTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4243,7 +4359,7 @@ func (x *StoreTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreTarget.ProtoReflect.Descriptor instead.
 func (*StoreTarget) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *StoreTarget) GetStore() string {
@@ -4363,7 +4479,7 @@ type Names struct {
 
 func (x *Names) Reset() {
 	*x = Names{}
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4375,7 +4491,7 @@ func (x *Names) String() string {
 func (*Names) ProtoMessage() {}
 
 func (x *Names) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4388,7 +4504,7 @@ func (x *Names) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Names.ProtoReflect.Descriptor instead.
 func (*Names) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Names) GetDns() []string {
@@ -4441,7 +4557,7 @@ type Control struct {
 
 func (x *Control) Reset() {
 	*x = Control{}
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4453,7 +4569,7 @@ func (x *Control) String() string {
 func (*Control) ProtoMessage() {}
 
 func (x *Control) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4466,7 +4582,7 @@ func (x *Control) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Control.ProtoReflect.Descriptor instead.
 func (*Control) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Control) GetSuspended() bool {
@@ -4567,7 +4683,7 @@ type ClaimMoveRequest struct {
 
 func (x *ClaimMoveRequest) Reset() {
 	*x = ClaimMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4579,7 +4695,7 @@ func (x *ClaimMoveRequest) String() string {
 func (*ClaimMoveRequest) ProtoMessage() {}
 
 func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4592,7 +4708,7 @@ func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveRequest.ProtoReflect.Descriptor instead.
 func (*ClaimMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ClaimMoveRequest) GetNode() string {
@@ -4673,7 +4789,7 @@ type ClaimMoveResponse struct {
 
 func (x *ClaimMoveResponse) Reset() {
 	*x = ClaimMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4685,7 +4801,7 @@ func (x *ClaimMoveResponse) String() string {
 func (*ClaimMoveResponse) ProtoMessage() {}
 
 func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4698,7 +4814,7 @@ func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveResponse.ProtoReflect.Descriptor instead.
 func (*ClaimMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ClaimMoveResponse) GetClaim() string {
@@ -4744,7 +4860,7 @@ type IssueCertificateRequest struct {
 
 func (x *IssueCertificateRequest) Reset() {
 	*x = IssueCertificateRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4756,7 +4872,7 @@ func (x *IssueCertificateRequest) String() string {
 func (*IssueCertificateRequest) ProtoMessage() {}
 
 func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4769,7 +4885,7 @@ func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateRequest.ProtoReflect.Descriptor instead.
 func (*IssueCertificateRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *IssueCertificateRequest) GetClaim() string {
@@ -4824,7 +4940,7 @@ type IssueCertificateResponse struct {
 
 func (x *IssueCertificateResponse) Reset() {
 	*x = IssueCertificateResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4836,7 +4952,7 @@ func (x *IssueCertificateResponse) String() string {
 func (*IssueCertificateResponse) ProtoMessage() {}
 
 func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4849,7 +4965,7 @@ func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateResponse.ProtoReflect.Descriptor instead.
 func (*IssueCertificateResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *IssueCertificateResponse) GetChain() [][]byte {
@@ -4893,7 +5009,7 @@ type RequestProofsRequest struct {
 
 func (x *RequestProofsRequest) Reset() {
 	*x = RequestProofsRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4905,7 +5021,7 @@ func (x *RequestProofsRequest) String() string {
 func (*RequestProofsRequest) ProtoMessage() {}
 
 func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4918,7 +5034,7 @@ func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsRequest.ProtoReflect.Descriptor instead.
 func (*RequestProofsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RequestProofsRequest) GetClaim() string {
@@ -4962,7 +5078,7 @@ type RequestProofsResponse struct {
 
 func (x *RequestProofsResponse) Reset() {
 	*x = RequestProofsResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4974,7 +5090,7 @@ func (x *RequestProofsResponse) String() string {
 func (*RequestProofsResponse) ProtoMessage() {}
 
 func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4987,7 +5103,7 @@ func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsResponse.ProtoReflect.Descriptor instead.
 func (*RequestProofsResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RequestProofsResponse) GetTasks() []string {
@@ -5025,7 +5141,7 @@ type ProofTask struct {
 
 func (x *ProofTask) Reset() {
 	*x = ProofTask{}
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5037,7 +5153,7 @@ func (x *ProofTask) String() string {
 func (*ProofTask) ProtoMessage() {}
 
 func (x *ProofTask) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5050,7 +5166,7 @@ func (x *ProofTask) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofTask.ProtoReflect.Descriptor instead.
 func (*ProofTask) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ProofTask) GetTask() string {
@@ -5118,7 +5234,7 @@ type ListLocalPeersRequest struct {
 
 func (x *ListLocalPeersRequest) Reset() {
 	*x = ListLocalPeersRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5130,7 +5246,7 @@ func (x *ListLocalPeersRequest) String() string {
 func (*ListLocalPeersRequest) ProtoMessage() {}
 
 func (x *ListLocalPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5143,7 +5259,7 @@ func (x *ListLocalPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLocalPeersRequest.ProtoReflect.Descriptor instead.
 func (*ListLocalPeersRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
 }
 
 // ListLocalPeersResponse has the nodes whose agents have reported their addresses.
@@ -5156,7 +5272,7 @@ type ListLocalPeersResponse struct {
 
 func (x *ListLocalPeersResponse) Reset() {
 	*x = ListLocalPeersResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5168,7 +5284,7 @@ func (x *ListLocalPeersResponse) String() string {
 func (*ListLocalPeersResponse) ProtoMessage() {}
 
 func (x *ListLocalPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5181,7 +5297,7 @@ func (x *ListLocalPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLocalPeersResponse.ProtoReflect.Descriptor instead.
 func (*ListLocalPeersResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListLocalPeersResponse) GetPeers() []*LocalPeer {
@@ -5203,7 +5319,7 @@ type LocalPeer struct {
 
 func (x *LocalPeer) Reset() {
 	*x = LocalPeer{}
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5215,7 +5331,7 @@ func (x *LocalPeer) String() string {
 func (*LocalPeer) ProtoMessage() {}
 
 func (x *LocalPeer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5228,7 +5344,7 @@ func (x *LocalPeer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalPeer.ProtoReflect.Descriptor instead.
 func (*LocalPeer) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *LocalPeer) GetBroadcastAddress() string {
@@ -5264,7 +5380,7 @@ type IssueProbeRequest struct {
 
 func (x *IssueProbeRequest) Reset() {
 	*x = IssueProbeRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5276,7 +5392,7 @@ func (x *IssueProbeRequest) String() string {
 func (*IssueProbeRequest) ProtoMessage() {}
 
 func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5289,7 +5405,7 @@ func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeRequest.ProtoReflect.Descriptor instead.
 func (*IssueProbeRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *IssueProbeRequest) GetTask() string {
@@ -5317,7 +5433,7 @@ type IssueProbeResponse struct {
 
 func (x *IssueProbeResponse) Reset() {
 	*x = IssueProbeResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5329,7 +5445,7 @@ func (x *IssueProbeResponse) String() string {
 func (*IssueProbeResponse) ProtoMessage() {}
 
 func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5342,7 +5458,7 @@ func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeResponse.ProtoReflect.Descriptor instead.
 func (*IssueProbeResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *IssueProbeResponse) GetChain() [][]byte {
@@ -5377,7 +5493,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5389,7 +5505,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5402,7 +5518,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Proof) GetPort() *Port {
@@ -5493,7 +5609,7 @@ type ReportProofRequest struct {
 
 func (x *ReportProofRequest) Reset() {
 	*x = ReportProofRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5505,7 +5621,7 @@ func (x *ReportProofRequest) String() string {
 func (*ReportProofRequest) ProtoMessage() {}
 
 func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5518,7 +5634,7 @@ func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofRequest.ProtoReflect.Descriptor instead.
 func (*ReportProofRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReportProofRequest) GetTask() string {
@@ -5544,7 +5660,7 @@ type ReportProofResponse struct {
 
 func (x *ReportProofResponse) Reset() {
 	*x = ReportProofResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[54]
+	mi := &file_agent_v1_agent_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5556,7 +5672,7 @@ func (x *ReportProofResponse) String() string {
 func (*ReportProofResponse) ProtoMessage() {}
 
 func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[54]
+	mi := &file_agent_v1_agent_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5569,7 +5685,7 @@ func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofResponse.ProtoReflect.Descriptor instead.
 func (*ReportProofResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{54}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{56}
 }
 
 // ProofResult tells the node what a neighbour saw.
@@ -5583,7 +5699,7 @@ type ProofResult struct {
 
 func (x *ProofResult) Reset() {
 	*x = ProofResult{}
-	mi := &file_agent_v1_agent_proto_msgTypes[55]
+	mi := &file_agent_v1_agent_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5595,7 +5711,7 @@ func (x *ProofResult) String() string {
 func (*ProofResult) ProtoMessage() {}
 
 func (x *ProofResult) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[55]
+	mi := &file_agent_v1_agent_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5608,7 +5724,7 @@ func (x *ProofResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofResult.ProtoReflect.Descriptor instead.
 func (*ProofResult) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{55}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ProofResult) GetTask() string {
@@ -5645,7 +5761,7 @@ type ReportMoveRequest struct {
 
 func (x *ReportMoveRequest) Reset() {
 	*x = ReportMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[56]
+	mi := &file_agent_v1_agent_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5657,7 +5773,7 @@ func (x *ReportMoveRequest) String() string {
 func (*ReportMoveRequest) ProtoMessage() {}
 
 func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[56]
+	mi := &file_agent_v1_agent_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5670,7 +5786,7 @@ func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveRequest.ProtoReflect.Descriptor instead.
 func (*ReportMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{56}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ReportMoveRequest) GetClaim() string {
@@ -5748,7 +5864,7 @@ type MoveStep struct {
 
 func (x *MoveStep) Reset() {
 	*x = MoveStep{}
-	mi := &file_agent_v1_agent_proto_msgTypes[57]
+	mi := &file_agent_v1_agent_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5760,7 +5876,7 @@ func (x *MoveStep) String() string {
 func (*MoveStep) ProtoMessage() {}
 
 func (x *MoveStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[57]
+	mi := &file_agent_v1_agent_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5773,7 +5889,7 @@ func (x *MoveStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveStep.ProtoReflect.Descriptor instead.
 func (*MoveStep) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{57}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MoveStep) GetName() string {
@@ -5806,7 +5922,7 @@ type ReportMoveResponse struct {
 
 func (x *ReportMoveResponse) Reset() {
 	*x = ReportMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[58]
+	mi := &file_agent_v1_agent_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5818,7 +5934,7 @@ func (x *ReportMoveResponse) String() string {
 func (*ReportMoveResponse) ProtoMessage() {}
 
 func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[58]
+	mi := &file_agent_v1_agent_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5831,7 +5947,7 @@ func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveResponse.ProtoReflect.Descriptor instead.
 func (*ReportMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{58}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{60}
 }
 
 // ReportInventoryRequest is everything the node's scan sees now.
@@ -5844,7 +5960,7 @@ type ReportInventoryRequest struct {
 
 func (x *ReportInventoryRequest) Reset() {
 	*x = ReportInventoryRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[59]
+	mi := &file_agent_v1_agent_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5856,7 +5972,7 @@ func (x *ReportInventoryRequest) String() string {
 func (*ReportInventoryRequest) ProtoMessage() {}
 
 func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[59]
+	mi := &file_agent_v1_agent_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5869,7 +5985,7 @@ func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryRequest.ProtoReflect.Descriptor instead.
 func (*ReportInventoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{59}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReportInventoryRequest) GetFound() []*FoundCertificate {
@@ -5897,7 +6013,7 @@ type FoundCertificate struct {
 
 func (x *FoundCertificate) Reset() {
 	*x = FoundCertificate{}
-	mi := &file_agent_v1_agent_proto_msgTypes[60]
+	mi := &file_agent_v1_agent_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5909,7 +6025,7 @@ func (x *FoundCertificate) String() string {
 func (*FoundCertificate) ProtoMessage() {}
 
 func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[60]
+	mi := &file_agent_v1_agent_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5922,7 +6038,7 @@ func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundCertificate.ProtoReflect.Descriptor instead.
 func (*FoundCertificate) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{60}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *FoundCertificate) GetDer() []byte {
@@ -5983,7 +6099,7 @@ type ReportInventoryResponse struct {
 
 func (x *ReportInventoryResponse) Reset() {
 	*x = ReportInventoryResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[61]
+	mi := &file_agent_v1_agent_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5995,7 +6111,7 @@ func (x *ReportInventoryResponse) String() string {
 func (*ReportInventoryResponse) ProtoMessage() {}
 
 func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[61]
+	mi := &file_agent_v1_agent_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6008,7 +6124,7 @@ func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryResponse.ProtoReflect.Descriptor instead.
 func (*ReportInventoryResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{61}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{63}
 }
 
 var File_agent_v1_agent_proto protoreflect.FileDescriptor
@@ -6142,7 +6258,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vkeystore_of\x18- \x01(\tB\x06\xea\xe0\x18\x02\b?R\n" +
 	"keystoreOf\x12+\n" +
 	"\rtruststore_of\x18. \x01(\tB\x06\xea\xe0\x18\x02\b?R\ftruststoreOf\x12-\n" +
-	"\x12truststore_changed\x18/ \x01(\bR\x11truststoreChanged\"\xa5\x04\n" +
+	"\x12truststore_changed\x18/ \x01(\bR\x11truststoreChanged\"\xd7\x04\n" +
 	"\vClientFacts\x12\x1f\n" +
 	"\x06unseen\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06unseen\x12\x1c\n" +
 	"\tencrypted\x18\x02 \x01(\rR\tencrypted\x12\x1c\n" +
@@ -6156,7 +6272,15 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"leafSha256\x12*\n" +
 	"\ffresh_unseen\x18V \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\vfreshUnseen\x125\n" +
 	"\ahistory\x18r \x01(\v2\x1b.csm.agent.v1.ClientHistoryR\ahistory\x124\n" +
-	"\x05tools\x18s \x03(\v2\x16.csm.agent.v1.SeenToolB\x06\xea\xe0\x18\x02\x10\x10R\x05tools\"\xb3\x01\n" +
+	"\x05tools\x18s \x03(\v2\x16.csm.agent.v1.SeenToolB\x06\xea\xe0\x18\x02\x10\x10R\x05tools\x120\n" +
+	"\x06logins\x18t \x01(\v2\x18.csm.agent.v1.SeenLoginsR\x06logins\"a\n" +
+	"\n" +
+	"SeenLogins\x125\n" +
+	"\x05roles\x18\x01 \x03(\v2\x17.csm.agent.v1.SeenLoginB\x06\xea\xe0\x18\x02\x102R\x05roles\x12\x1c\n" +
+	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"F\n" +
+	"\tSeenLogin\x12\x1b\n" +
+	"\x04role\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x04role\x12\x1c\n" +
+	"\tsuperuser\x18\x02 \x01(\bR\tsuperuser\"\xb3\x01\n" +
 	"\rClientHistory\x12;\n" +
 	"\aclients\x18\x01 \x03(\v2\x19.csm.agent.v1.BriefClientB\x06\xea\xe0\x18\x02\x10dR\aclients\x12\x1f\n" +
 	"\x06unseen\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x06unseen\x12\x12\n" +
@@ -6604,7 +6728,7 @@ func file_agent_v1_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
 var file_agent_v1_agent_proto_goTypes = []any{
 	(Mode)(0),                            // 0: csm.agent.v1.Mode
 	(StoreFormat)(0),                     // 1: csm.agent.v1.StoreFormat
@@ -6627,227 +6751,231 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*TLSSection)(nil),                   // 18: csm.agent.v1.TLSSection
 	(*JMXFacts)(nil),                     // 19: csm.agent.v1.JMXFacts
 	(*ClientFacts)(nil),                  // 20: csm.agent.v1.ClientFacts
-	(*ClientHistory)(nil),                // 21: csm.agent.v1.ClientHistory
-	(*BriefClient)(nil),                  // 22: csm.agent.v1.BriefClient
-	(*SeenTool)(nil),                     // 23: csm.agent.v1.SeenTool
-	(*SeenClient)(nil),                   // 24: csm.agent.v1.SeenClient
-	(*HealthFacts)(nil),                  // 25: csm.agent.v1.HealthFacts
-	(*Hints)(nil),                        // 26: csm.agent.v1.Hints
-	(*Placement)(nil),                    // 27: csm.agent.v1.Placement
-	(*RangeProbe)(nil),                   // 28: csm.agent.v1.RangeProbe
-	(*ProbeAnswer)(nil),                  // 29: csm.agent.v1.ProbeAnswer
-	(*Work)(nil),                         // 30: csm.agent.v1.Work
-	(*PlaintextClient)(nil),              // 31: csm.agent.v1.PlaintextClient
-	(*Finding)(nil),                      // 32: csm.agent.v1.Finding
-	(*Port)(nil),                         // 33: csm.agent.v1.Port
-	(*StoreFacts)(nil),                   // 34: csm.agent.v1.StoreFacts
-	(*JoinRequest)(nil),                  // 35: csm.agent.v1.JoinRequest
-	(*Possession)(nil),                   // 36: csm.agent.v1.Possession
-	(*JoinResponse)(nil),                 // 37: csm.agent.v1.JoinResponse
-	(*RenewIdentityRequest)(nil),         // 38: csm.agent.v1.RenewIdentityRequest
-	(*RenewIdentityResponse)(nil),        // 39: csm.agent.v1.RenewIdentityResponse
-	(*SyncRequest)(nil),                  // 40: csm.agent.v1.SyncRequest
-	(*Hello)(nil),                        // 41: csm.agent.v1.Hello
-	(*Report)(nil),                       // 42: csm.agent.v1.Report
-	(*SyncResponse)(nil),                 // 43: csm.agent.v1.SyncResponse
-	(*Target)(nil),                       // 44: csm.agent.v1.Target
-	(*Frozen)(nil),                       // 45: csm.agent.v1.Frozen
-	(*StoreTarget)(nil),                  // 46: csm.agent.v1.StoreTarget
-	(*Names)(nil),                        // 47: csm.agent.v1.Names
-	(*Control)(nil),                      // 48: csm.agent.v1.Control
-	(*ClaimMoveRequest)(nil),             // 49: csm.agent.v1.ClaimMoveRequest
-	(*ClaimMoveResponse)(nil),            // 50: csm.agent.v1.ClaimMoveResponse
-	(*IssueCertificateRequest)(nil),      // 51: csm.agent.v1.IssueCertificateRequest
-	(*IssueCertificateResponse)(nil),     // 52: csm.agent.v1.IssueCertificateResponse
-	(*RequestProofsRequest)(nil),         // 53: csm.agent.v1.RequestProofsRequest
-	(*RequestProofsResponse)(nil),        // 54: csm.agent.v1.RequestProofsResponse
-	(*ProofTask)(nil),                    // 55: csm.agent.v1.ProofTask
-	(*ListLocalPeersRequest)(nil),        // 56: csm.agent.v1.ListLocalPeersRequest
-	(*ListLocalPeersResponse)(nil),       // 57: csm.agent.v1.ListLocalPeersResponse
-	(*LocalPeer)(nil),                    // 58: csm.agent.v1.LocalPeer
-	(*IssueProbeRequest)(nil),            // 59: csm.agent.v1.IssueProbeRequest
-	(*IssueProbeResponse)(nil),           // 60: csm.agent.v1.IssueProbeResponse
-	(*Proof)(nil),                        // 61: csm.agent.v1.Proof
-	(*ReportProofRequest)(nil),           // 62: csm.agent.v1.ReportProofRequest
-	(*ReportProofResponse)(nil),          // 63: csm.agent.v1.ReportProofResponse
-	(*ProofResult)(nil),                  // 64: csm.agent.v1.ProofResult
-	(*ReportMoveRequest)(nil),            // 65: csm.agent.v1.ReportMoveRequest
-	(*MoveStep)(nil),                     // 66: csm.agent.v1.MoveStep
-	(*ReportMoveResponse)(nil),           // 67: csm.agent.v1.ReportMoveResponse
-	(*ReportInventoryRequest)(nil),       // 68: csm.agent.v1.ReportInventoryRequest
-	(*FoundCertificate)(nil),             // 69: csm.agent.v1.FoundCertificate
-	(*ReportInventoryResponse)(nil),      // 70: csm.agent.v1.ReportInventoryResponse
-	(*timestamppb.Timestamp)(nil),        // 71: google.protobuf.Timestamp
-	(*ControllerChoice)(nil),             // 72: csm.agent.v1.ControllerChoice
-	(*MigrationFacts)(nil),               // 73: csm.agent.v1.MigrationFacts
-	(*Observation)(nil),                  // 74: csm.agent.v1.Observation
-	(*durationpb.Duration)(nil),          // 75: google.protobuf.Duration
-	(*Keyspaces)(nil),                    // 76: csm.agent.v1.Keyspaces
-	(*OtherCA)(nil),                      // 77: csm.agent.v1.OtherCA
-	(*Controllers)(nil),                  // 78: csm.agent.v1.Controllers
-	(*RelayTask)(nil),                    // 79: csm.agent.v1.RelayTask
-	(*MigrationTarget)(nil),              // 80: csm.agent.v1.MigrationTarget
-	(*UsageTarget)(nil),                  // 81: csm.agent.v1.UsageTarget
-	(*ProtectionTarget)(nil),             // 82: csm.agent.v1.ProtectionTarget
-	(*Signing)(nil),                      // 83: csm.agent.v1.Signing
-	(*PlaceOrderRequest)(nil),            // 84: csm.agent.v1.PlaceOrderRequest
-	(*ReportSecurityEventsRequest)(nil),  // 85: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 86: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 87: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 88: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 89: csm.agent.v1.GetRingLoginRequest
-	(*RelayCQLRequest)(nil),              // 90: csm.agent.v1.RelayCQLRequest
-	(*PlaceOrderResponse)(nil),           // 91: csm.agent.v1.PlaceOrderResponse
-	(*ReportSecurityEventsResponse)(nil), // 92: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 93: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 94: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 95: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 96: csm.agent.v1.GetRingLoginResponse
-	(*RelayCQLResponse)(nil),             // 97: csm.agent.v1.RelayCQLResponse
+	(*SeenLogins)(nil),                   // 21: csm.agent.v1.SeenLogins
+	(*SeenLogin)(nil),                    // 22: csm.agent.v1.SeenLogin
+	(*ClientHistory)(nil),                // 23: csm.agent.v1.ClientHistory
+	(*BriefClient)(nil),                  // 24: csm.agent.v1.BriefClient
+	(*SeenTool)(nil),                     // 25: csm.agent.v1.SeenTool
+	(*SeenClient)(nil),                   // 26: csm.agent.v1.SeenClient
+	(*HealthFacts)(nil),                  // 27: csm.agent.v1.HealthFacts
+	(*Hints)(nil),                        // 28: csm.agent.v1.Hints
+	(*Placement)(nil),                    // 29: csm.agent.v1.Placement
+	(*RangeProbe)(nil),                   // 30: csm.agent.v1.RangeProbe
+	(*ProbeAnswer)(nil),                  // 31: csm.agent.v1.ProbeAnswer
+	(*Work)(nil),                         // 32: csm.agent.v1.Work
+	(*PlaintextClient)(nil),              // 33: csm.agent.v1.PlaintextClient
+	(*Finding)(nil),                      // 34: csm.agent.v1.Finding
+	(*Port)(nil),                         // 35: csm.agent.v1.Port
+	(*StoreFacts)(nil),                   // 36: csm.agent.v1.StoreFacts
+	(*JoinRequest)(nil),                  // 37: csm.agent.v1.JoinRequest
+	(*Possession)(nil),                   // 38: csm.agent.v1.Possession
+	(*JoinResponse)(nil),                 // 39: csm.agent.v1.JoinResponse
+	(*RenewIdentityRequest)(nil),         // 40: csm.agent.v1.RenewIdentityRequest
+	(*RenewIdentityResponse)(nil),        // 41: csm.agent.v1.RenewIdentityResponse
+	(*SyncRequest)(nil),                  // 42: csm.agent.v1.SyncRequest
+	(*Hello)(nil),                        // 43: csm.agent.v1.Hello
+	(*Report)(nil),                       // 44: csm.agent.v1.Report
+	(*SyncResponse)(nil),                 // 45: csm.agent.v1.SyncResponse
+	(*Target)(nil),                       // 46: csm.agent.v1.Target
+	(*Frozen)(nil),                       // 47: csm.agent.v1.Frozen
+	(*StoreTarget)(nil),                  // 48: csm.agent.v1.StoreTarget
+	(*Names)(nil),                        // 49: csm.agent.v1.Names
+	(*Control)(nil),                      // 50: csm.agent.v1.Control
+	(*ClaimMoveRequest)(nil),             // 51: csm.agent.v1.ClaimMoveRequest
+	(*ClaimMoveResponse)(nil),            // 52: csm.agent.v1.ClaimMoveResponse
+	(*IssueCertificateRequest)(nil),      // 53: csm.agent.v1.IssueCertificateRequest
+	(*IssueCertificateResponse)(nil),     // 54: csm.agent.v1.IssueCertificateResponse
+	(*RequestProofsRequest)(nil),         // 55: csm.agent.v1.RequestProofsRequest
+	(*RequestProofsResponse)(nil),        // 56: csm.agent.v1.RequestProofsResponse
+	(*ProofTask)(nil),                    // 57: csm.agent.v1.ProofTask
+	(*ListLocalPeersRequest)(nil),        // 58: csm.agent.v1.ListLocalPeersRequest
+	(*ListLocalPeersResponse)(nil),       // 59: csm.agent.v1.ListLocalPeersResponse
+	(*LocalPeer)(nil),                    // 60: csm.agent.v1.LocalPeer
+	(*IssueProbeRequest)(nil),            // 61: csm.agent.v1.IssueProbeRequest
+	(*IssueProbeResponse)(nil),           // 62: csm.agent.v1.IssueProbeResponse
+	(*Proof)(nil),                        // 63: csm.agent.v1.Proof
+	(*ReportProofRequest)(nil),           // 64: csm.agent.v1.ReportProofRequest
+	(*ReportProofResponse)(nil),          // 65: csm.agent.v1.ReportProofResponse
+	(*ProofResult)(nil),                  // 66: csm.agent.v1.ProofResult
+	(*ReportMoveRequest)(nil),            // 67: csm.agent.v1.ReportMoveRequest
+	(*MoveStep)(nil),                     // 68: csm.agent.v1.MoveStep
+	(*ReportMoveResponse)(nil),           // 69: csm.agent.v1.ReportMoveResponse
+	(*ReportInventoryRequest)(nil),       // 70: csm.agent.v1.ReportInventoryRequest
+	(*FoundCertificate)(nil),             // 71: csm.agent.v1.FoundCertificate
+	(*ReportInventoryResponse)(nil),      // 72: csm.agent.v1.ReportInventoryResponse
+	(*timestamppb.Timestamp)(nil),        // 73: google.protobuf.Timestamp
+	(*ControllerChoice)(nil),             // 74: csm.agent.v1.ControllerChoice
+	(*MigrationFacts)(nil),               // 75: csm.agent.v1.MigrationFacts
+	(*Observation)(nil),                  // 76: csm.agent.v1.Observation
+	(*durationpb.Duration)(nil),          // 77: google.protobuf.Duration
+	(*Keyspaces)(nil),                    // 78: csm.agent.v1.Keyspaces
+	(*OtherCA)(nil),                      // 79: csm.agent.v1.OtherCA
+	(*Controllers)(nil),                  // 80: csm.agent.v1.Controllers
+	(*RelayTask)(nil),                    // 81: csm.agent.v1.RelayTask
+	(*MigrationTarget)(nil),              // 82: csm.agent.v1.MigrationTarget
+	(*UsageTarget)(nil),                  // 83: csm.agent.v1.UsageTarget
+	(*ProtectionTarget)(nil),             // 84: csm.agent.v1.ProtectionTarget
+	(*Signing)(nil),                      // 85: csm.agent.v1.Signing
+	(*PlaceOrderRequest)(nil),            // 86: csm.agent.v1.PlaceOrderRequest
+	(*ReportSecurityEventsRequest)(nil),  // 87: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 88: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 89: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 90: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 91: csm.agent.v1.GetRingLoginRequest
+	(*RelayCQLRequest)(nil),              // 92: csm.agent.v1.RelayCQLRequest
+	(*PlaceOrderResponse)(nil),           // 93: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 94: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 95: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 96: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 97: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 98: csm.agent.v1.GetRingLoginResponse
+	(*RelayCQLResponse)(nil),             // 99: csm.agent.v1.RelayCQLResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
-	71,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
-	72,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
-	32,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
+	73,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
+	74,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
+	34,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
 	18,  // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
 	18,  // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
 	19,  // 6: csm.agent.v1.InstanceFacts.jmx:type_name -> csm.agent.v1.JMXFacts
 	20,  // 7: csm.agent.v1.InstanceFacts.clients:type_name -> csm.agent.v1.ClientFacts
 	16,  // 8: csm.agent.v1.InstanceFacts.ring:type_name -> csm.agent.v1.RingView
 	13,  // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
-	25,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
+	27,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
 	12,  // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
-	73,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
-	74,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
+	75,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
+	76,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
 	11,  // 14: csm.agent.v1.InstanceFacts.port_certificates:type_name -> csm.agent.v1.PortCertificate
-	71,  // 15: csm.agent.v1.PortCertificate.not_before:type_name -> google.protobuf.Timestamp
-	71,  // 16: csm.agent.v1.PortCertificate.not_after:type_name -> google.protobuf.Timestamp
-	75,  // 17: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
-	71,  // 18: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
-	71,  // 19: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
-	71,  // 20: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
+	73,  // 15: csm.agent.v1.PortCertificate.not_before:type_name -> google.protobuf.Timestamp
+	73,  // 16: csm.agent.v1.PortCertificate.not_after:type_name -> google.protobuf.Timestamp
+	77,  // 17: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
+	73,  // 18: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
+	73,  // 19: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
+	73,  // 20: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
 	5,   // 21: csm.agent.v1.LinkOrders.method:type_name -> csm.agent.v1.LinkMethod
 	15,  // 22: csm.agent.v1.LinkOrders.groups:type_name -> csm.agent.v1.PeerGroup
 	17,  // 23: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
 	6,   // 24: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
-	31,  // 25: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
-	71,  // 26: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
-	24,  // 27: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
-	21,  // 28: csm.agent.v1.ClientFacts.history:type_name -> csm.agent.v1.ClientHistory
-	23,  // 29: csm.agent.v1.ClientFacts.tools:type_name -> csm.agent.v1.SeenTool
-	22,  // 30: csm.agent.v1.ClientHistory.clients:type_name -> csm.agent.v1.BriefClient
-	71,  // 31: csm.agent.v1.ClientHistory.since:type_name -> google.protobuf.Timestamp
-	71,  // 32: csm.agent.v1.BriefClient.time:type_name -> google.protobuf.Timestamp
-	71,  // 33: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
-	28,  // 34: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
-	30,  // 35: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
-	27,  // 36: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
-	26,  // 37: csm.agent.v1.HealthFacts.hints:type_name -> csm.agent.v1.Hints
-	76,  // 38: csm.agent.v1.HealthFacts.keyspaces:type_name -> csm.agent.v1.Keyspaces
-	29,  // 39: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
-	3,   // 40: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
-	1,   // 41: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	71,  // 42: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
-	2,   // 43: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
-	33,  // 44: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
-	47,  // 45: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	71,  // 46: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	77,  // 47: csm.agent.v1.StoreFacts.other_ca:type_name -> csm.agent.v1.OtherCA
-	9,   // 48: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 49: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
-	36,  // 50: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
-	47,  // 51: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
-	41,  // 52: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
-	42,  // 53: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
-	9,   // 54: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 55: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
-	34,  // 56: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
-	9,   // 57: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 58: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
-	34,  // 59: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
-	44,  // 60: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
-	55,  // 61: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	64,  // 62: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
-	48,  // 63: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	78,  // 64: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	79,  // 65: csm.agent.v1.SyncResponse.relay_task:type_name -> csm.agent.v1.RelayTask
-	46,  // 66: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	45,  // 67: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	71,  // 68: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	14,  // 69: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
-	80,  // 70: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	81,  // 71: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	82,  // 72: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
-	71,  // 73: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	71,  // 74: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	47,  // 75: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	71,  // 76: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	7,   // 77: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	83,  // 78: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
-	71,  // 79: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	7,   // 80: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	71,  // 81: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	71,  // 82: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	33,  // 83: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	33,  // 84: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	71,  // 85: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	58,  // 86: csm.agent.v1.ListLocalPeersResponse.peers:type_name -> csm.agent.v1.LocalPeer
-	33,  // 87: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,   // 88: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	75,  // 89: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	71,  // 90: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	61,  // 91: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	61,  // 92: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	8,   // 93: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	34,  // 94: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	61,  // 95: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	75,  // 96: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	66,  // 97: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	71,  // 98: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	71,  // 99: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	69,  // 100: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	35,  // 101: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	38,  // 102: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	40,  // 103: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	49,  // 104: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	51,  // 105: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	84,  // 106: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
-	53,  // 107: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	59,  // 108: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	62,  // 109: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	56,  // 110: csm.agent.v1.AgentService.ListLocalPeers:input_type -> csm.agent.v1.ListLocalPeersRequest
-	65,  // 111: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	85,  // 112: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	86,  // 113: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	68,  // 114: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	87,  // 115: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	88,  // 116: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	89,  // 117: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	90,  // 118: csm.agent.v1.AgentService.RelayCQL:input_type -> csm.agent.v1.RelayCQLRequest
-	37,  // 119: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	39,  // 120: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	43,  // 121: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	50,  // 122: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	52,  // 123: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	91,  // 124: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
-	54,  // 125: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	60,  // 126: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	63,  // 127: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	57,  // 128: csm.agent.v1.AgentService.ListLocalPeers:output_type -> csm.agent.v1.ListLocalPeersResponse
-	67,  // 129: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	92,  // 130: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	93,  // 131: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	70,  // 132: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	94,  // 133: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	95,  // 134: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	96,  // 135: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	97,  // 136: csm.agent.v1.AgentService.RelayCQL:output_type -> csm.agent.v1.RelayCQLResponse
-	119, // [119:137] is the sub-list for method output_type
-	101, // [101:119] is the sub-list for method input_type
-	101, // [101:101] is the sub-list for extension type_name
-	101, // [101:101] is the sub-list for extension extendee
-	0,   // [0:101] is the sub-list for field type_name
+	33,  // 25: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
+	73,  // 26: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
+	26,  // 27: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
+	23,  // 28: csm.agent.v1.ClientFacts.history:type_name -> csm.agent.v1.ClientHistory
+	25,  // 29: csm.agent.v1.ClientFacts.tools:type_name -> csm.agent.v1.SeenTool
+	21,  // 30: csm.agent.v1.ClientFacts.logins:type_name -> csm.agent.v1.SeenLogins
+	22,  // 31: csm.agent.v1.SeenLogins.roles:type_name -> csm.agent.v1.SeenLogin
+	24,  // 32: csm.agent.v1.ClientHistory.clients:type_name -> csm.agent.v1.BriefClient
+	73,  // 33: csm.agent.v1.ClientHistory.since:type_name -> google.protobuf.Timestamp
+	73,  // 34: csm.agent.v1.BriefClient.time:type_name -> google.protobuf.Timestamp
+	73,  // 35: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
+	30,  // 36: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
+	32,  // 37: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
+	29,  // 38: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
+	28,  // 39: csm.agent.v1.HealthFacts.hints:type_name -> csm.agent.v1.Hints
+	78,  // 40: csm.agent.v1.HealthFacts.keyspaces:type_name -> csm.agent.v1.Keyspaces
+	31,  // 41: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
+	3,   // 42: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
+	1,   // 43: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
+	73,  // 44: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	2,   // 45: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
+	35,  // 46: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
+	49,  // 47: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
+	73,  // 48: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	79,  // 49: csm.agent.v1.StoreFacts.other_ca:type_name -> csm.agent.v1.OtherCA
+	9,   // 50: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 51: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
+	38,  // 52: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
+	49,  // 53: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
+	43,  // 54: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
+	44,  // 55: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
+	9,   // 56: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 57: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
+	36,  // 58: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
+	9,   // 59: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 60: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
+	36,  // 61: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
+	46,  // 62: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
+	57,  // 63: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
+	66,  // 64: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	50,  // 65: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
+	80,  // 66: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	81,  // 67: csm.agent.v1.SyncResponse.relay_task:type_name -> csm.agent.v1.RelayTask
+	48,  // 68: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	47,  // 69: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	73,  // 70: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	14,  // 71: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
+	82,  // 72: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	83,  // 73: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
+	84,  // 74: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	73,  // 75: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	73,  // 76: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	49,  // 77: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	73,  // 78: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	7,   // 79: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	85,  // 80: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
+	73,  // 81: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	7,   // 82: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	73,  // 83: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	73,  // 84: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	35,  // 85: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	35,  // 86: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	73,  // 87: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	60,  // 88: csm.agent.v1.ListLocalPeersResponse.peers:type_name -> csm.agent.v1.LocalPeer
+	35,  // 89: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 90: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	77,  // 91: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	73,  // 92: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	63,  // 93: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	63,  // 94: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 95: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	36,  // 96: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	63,  // 97: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	77,  // 98: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	68,  // 99: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	73,  // 100: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	73,  // 101: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	71,  // 102: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	37,  // 103: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	40,  // 104: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	42,  // 105: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	51,  // 106: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	53,  // 107: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	86,  // 108: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
+	55,  // 109: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	61,  // 110: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	64,  // 111: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	58,  // 112: csm.agent.v1.AgentService.ListLocalPeers:input_type -> csm.agent.v1.ListLocalPeersRequest
+	67,  // 113: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	87,  // 114: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	88,  // 115: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	70,  // 116: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	89,  // 117: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	90,  // 118: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	91,  // 119: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	92,  // 120: csm.agent.v1.AgentService.RelayCQL:input_type -> csm.agent.v1.RelayCQLRequest
+	39,  // 121: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	41,  // 122: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	45,  // 123: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	52,  // 124: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	54,  // 125: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	93,  // 126: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	56,  // 127: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	62,  // 128: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	65,  // 129: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	59,  // 130: csm.agent.v1.AgentService.ListLocalPeers:output_type -> csm.agent.v1.ListLocalPeersResponse
+	69,  // 131: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	94,  // 132: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	95,  // 133: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	72,  // 134: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	96,  // 135: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	97,  // 136: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	98,  // 137: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	99,  // 138: csm.agent.v1.AgentService.RelayCQL:output_type -> csm.agent.v1.RelayCQLResponse
+	121, // [121:139] is the sub-list for method output_type
+	103, // [103:121] is the sub-list for method input_type
+	103, // [103:103] is the sub-list for extension type_name
+	103, // [103:103] is the sub-list for extension extendee
+	0,   // [0:103] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -6863,15 +6991,15 @@ func file_agent_v1_agent_proto_init() {
 	file_agent_v1_observation_proto_init()
 	file_agent_v1_order_proto_init()
 	file_agent_v1_relay_proto_init()
-	file_agent_v1_agent_proto_msgTypes[18].OneofWrappers = []any{}
-	file_agent_v1_agent_proto_msgTypes[26].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[20].OneofWrappers = []any{}
+	file_agent_v1_agent_proto_msgTypes[28].OneofWrappers = []any{
 		(*JoinRequest_Possession)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[31].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[33].OneofWrappers = []any{
 		(*SyncRequest_Hello)(nil),
 		(*SyncRequest_Report)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[34].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[36].OneofWrappers = []any{
 		(*SyncResponse_Target)(nil),
 		(*SyncResponse_ProofTask)(nil),
 		(*SyncResponse_ProofResult)(nil),
@@ -6885,7 +7013,7 @@ func file_agent_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_agent_proto_rawDesc), len(file_agent_v1_agent_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   62,
+			NumMessages:   64,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -863,6 +863,192 @@ func (x *CloseAccessReview) GetName() string {
 	return ""
 }
 
+// KeepDatabaseSuperuser stores the password of CSM's own superuser on a ring.
+type KeepDatabaseSuperuser struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	// The password, sealed, and its bcrypt hash. They replace a stored password only if new_password is set.
+	SealedPassword []byte `protobuf:"bytes,2,opt,name=sealed_password,json=sealedPassword,proto3" json:"sealed_password,omitempty"`
+	PasswordHash   string `protobuf:"bytes,3,opt,name=password_hash,json=passwordHash,proto3" json:"password_hash,omitempty"`
+	NewPassword    bool   `protobuf:"varint,4,opt,name=new_password,json=newPassword,proto3" json:"new_password,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *KeepDatabaseSuperuser) Reset() {
+	*x = KeepDatabaseSuperuser{}
+	mi := &file_cluster_v1_database_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeepDatabaseSuperuser) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeepDatabaseSuperuser) ProtoMessage() {}
+
+func (x *KeepDatabaseSuperuser) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_database_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeepDatabaseSuperuser.ProtoReflect.Descriptor instead.
+func (*KeepDatabaseSuperuser) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *KeepDatabaseSuperuser) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *KeepDatabaseSuperuser) GetSealedPassword() []byte {
+	if x != nil {
+		return x.SealedPassword
+	}
+	return nil
+}
+
+func (x *KeepDatabaseSuperuser) GetPasswordHash() string {
+	if x != nil {
+		return x.PasswordHash
+	}
+	return ""
+}
+
+func (x *KeepDatabaseSuperuser) GetNewPassword() bool {
+	if x != nil {
+		return x.NewPassword
+	}
+	return false
+}
+
+// SetDatabaseChoices records what an operator has chosen about the logins of a ring.
+type SetDatabaseChoices struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Choices []*DatabaseChoice      `protobuf:"bytes,2,rep,name=choices,proto3" json:"choices,omitempty"`
+	// The ring now has only the chosen access.
+	Reviewed      bool `protobuf:"varint,3,opt,name=reviewed,proto3" json:"reviewed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetDatabaseChoices) Reset() {
+	*x = SetDatabaseChoices{}
+	mi := &file_cluster_v1_database_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetDatabaseChoices) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetDatabaseChoices) ProtoMessage() {}
+
+func (x *SetDatabaseChoices) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_database_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetDatabaseChoices.ProtoReflect.Descriptor instead.
+func (*SetDatabaseChoices) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SetDatabaseChoices) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *SetDatabaseChoices) GetChoices() []*DatabaseChoice {
+	if x != nil {
+		return x.Choices
+	}
+	return nil
+}
+
+func (x *SetDatabaseChoices) GetReviewed() bool {
+	if x != nil {
+		return x.Reviewed
+	}
+	return false
+}
+
+// DatabaseChoice is about one login.
+type DatabaseChoice struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Role  string                 `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
+	// JSON of the choice. Empty: the record is deleted.
+	Choice        []byte `protobuf:"bytes,2,opt,name=choice,proto3" json:"choice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DatabaseChoice) Reset() {
+	*x = DatabaseChoice{}
+	mi := &file_cluster_v1_database_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DatabaseChoice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DatabaseChoice) ProtoMessage() {}
+
+func (x *DatabaseChoice) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_database_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DatabaseChoice.ProtoReflect.Descriptor instead.
+func (*DatabaseChoice) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *DatabaseChoice) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *DatabaseChoice) GetChoice() []byte {
+	if x != nil {
+		return x.Choice
+	}
+	return nil
+}
+
 var File_cluster_v1_database_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_database_proto_rawDesc = "" +
@@ -931,7 +1117,19 @@ const file_cluster_v1_database_proto_rawDesc = "" +
 	"\adecider\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\adecider\x12!\n" +
 	"\acomment\x18\x05 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\acomment\"0\n" +
 	"\x11CloseAccessReview\x12\x1b\n" +
-	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04nameBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\"\xbd\x01\n" +
+	"\x15KeepDatabaseSuperuser\x12!\n" +
+	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x120\n" +
+	"\x0fsealed_password\x18\x02 \x01(\fB\a\xea\xe0\x18\x03\b\x80\bR\x0esealedPassword\x12,\n" +
+	"\rpassword_hash\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\fpasswordHash\x12!\n" +
+	"\fnew_password\x18\x04 \x01(\bR\vnewPassword\"\x96\x01\n" +
+	"\x12SetDatabaseChoices\x12!\n" +
+	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12A\n" +
+	"\achoices\x18\x02 \x03(\v2\x1e.csm.cluster.v1.DatabaseChoiceB\a\xea\xe0\x18\x03\x10\xe8\aR\achoices\x12\x1a\n" +
+	"\breviewed\x18\x03 \x01(\bR\breviewed\"O\n" +
+	"\x0eDatabaseChoice\x12\x1b\n" +
+	"\x04role\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04role\x12 \n" +
+	"\x06choice\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x02R\x06choiceBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_database_proto_rawDescOnce sync.Once
@@ -945,29 +1143,33 @@ func file_cluster_v1_database_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_database_proto_rawDescData
 }
 
-var file_cluster_v1_database_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_cluster_v1_database_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_cluster_v1_database_proto_goTypes = []any{
-	(*ConnectDatabase)(nil),     // 0: csm.cluster.v1.ConnectDatabase
-	(*DisconnectDatabase)(nil),  // 1: csm.cluster.v1.DisconnectDatabase
-	(*SetDatabaseRoles)(nil),    // 2: csm.cluster.v1.SetDatabaseRoles
-	(*DatabaseRoleChange)(nil),  // 3: csm.cluster.v1.DatabaseRoleChange
-	(*UpdateDatabaseRole)(nil),  // 4: csm.cluster.v1.UpdateDatabaseRole
-	(*ReportDatabaseRoles)(nil), // 5: csm.cluster.v1.ReportDatabaseRoles
-	(*DatabaseRoleReport)(nil),  // 6: csm.cluster.v1.DatabaseRoleReport
-	(*ReportDatabase)(nil),      // 7: csm.cluster.v1.ReportDatabase
-	(*RecordAccessRequest)(nil), // 8: csm.cluster.v1.RecordAccessRequest
-	(*StartAccessReview)(nil),   // 9: csm.cluster.v1.StartAccessReview
-	(*DecideAccessReview)(nil),  // 10: csm.cluster.v1.DecideAccessReview
-	(*CloseAccessReview)(nil),   // 11: csm.cluster.v1.CloseAccessReview
+	(*ConnectDatabase)(nil),       // 0: csm.cluster.v1.ConnectDatabase
+	(*DisconnectDatabase)(nil),    // 1: csm.cluster.v1.DisconnectDatabase
+	(*SetDatabaseRoles)(nil),      // 2: csm.cluster.v1.SetDatabaseRoles
+	(*DatabaseRoleChange)(nil),    // 3: csm.cluster.v1.DatabaseRoleChange
+	(*UpdateDatabaseRole)(nil),    // 4: csm.cluster.v1.UpdateDatabaseRole
+	(*ReportDatabaseRoles)(nil),   // 5: csm.cluster.v1.ReportDatabaseRoles
+	(*DatabaseRoleReport)(nil),    // 6: csm.cluster.v1.DatabaseRoleReport
+	(*ReportDatabase)(nil),        // 7: csm.cluster.v1.ReportDatabase
+	(*RecordAccessRequest)(nil),   // 8: csm.cluster.v1.RecordAccessRequest
+	(*StartAccessReview)(nil),     // 9: csm.cluster.v1.StartAccessReview
+	(*DecideAccessReview)(nil),    // 10: csm.cluster.v1.DecideAccessReview
+	(*CloseAccessReview)(nil),     // 11: csm.cluster.v1.CloseAccessReview
+	(*KeepDatabaseSuperuser)(nil), // 12: csm.cluster.v1.KeepDatabaseSuperuser
+	(*SetDatabaseChoices)(nil),    // 13: csm.cluster.v1.SetDatabaseChoices
+	(*DatabaseChoice)(nil),        // 14: csm.cluster.v1.DatabaseChoice
 }
 var file_cluster_v1_database_proto_depIdxs = []int32{
-	3, // 0: csm.cluster.v1.SetDatabaseRoles.changes:type_name -> csm.cluster.v1.DatabaseRoleChange
-	6, // 1: csm.cluster.v1.ReportDatabaseRoles.reports:type_name -> csm.cluster.v1.DatabaseRoleReport
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	3,  // 0: csm.cluster.v1.SetDatabaseRoles.changes:type_name -> csm.cluster.v1.DatabaseRoleChange
+	6,  // 1: csm.cluster.v1.ReportDatabaseRoles.reports:type_name -> csm.cluster.v1.DatabaseRoleReport
+	14, // 2: csm.cluster.v1.SetDatabaseChoices.choices:type_name -> csm.cluster.v1.DatabaseChoice
+	3,  // [3:3] is the sub-list for method output_type
+	3,  // [3:3] is the sub-list for method input_type
+	3,  // [3:3] is the sub-list for extension type_name
+	3,  // [3:3] is the sub-list for extension extendee
+	0,  // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_database_proto_init() }
@@ -981,7 +1183,7 @@ func file_cluster_v1_database_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_database_proto_rawDesc), len(file_cluster_v1_database_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -6,7 +6,6 @@ import (
 	"net/http"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
-	"github.com/cassandra-security-manager/csm/controller/apps/database/firstroles"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -26,6 +25,9 @@ type Database struct {
 	Roles      database.RoleCounts `json:"roles"`
 	Conditions []health.Condition  `json:"conditions,omitempty"`
 	Keyspaces  []string            `json:"keyspaces,omitempty" doc:"only in the answer to setUp: the keyspaces that it granted to CSM"`
+
+	HasSuperuser  bool                    `json:"hasSuperuser,omitempty" doc:"the latest survey found CSM's own superuser"`
+	UnknownLogins []database.UnknownLogin `json:"unknownLogins,omitempty" doc:"the first logins that wait for a confirmation"`
 }
 
 // DatabaseLogin is the body of a request to connect.
@@ -62,11 +64,6 @@ type (
 		rest.Created
 		Body DatabaseSetup
 	}
-	setLoginsRequest struct {
-		rest.ClusterPath
-		rest.Created
-		Body firstroles.LoginChanges
-	}
 )
 
 func (s api) connectionRoutes() {
@@ -78,8 +75,6 @@ func (s api) connectionRoutes() {
 		"database:connect", s.connect)
 	rest.Handle(s.API, operation("setUpDatabase", http.MethodPost, "/database:setUp", "Create CSM's roles with a superuser's password"),
 		"database:connect", s.setUp)
-	rest.Handle(s.API, operation("setDatabaseLogins", http.MethodPost, "/database:setLogins",
-		"Add applications or change passwords with a superuser's password; none is stored"), "database:connect", s.setLogins)
 	rest.Handle(s.API, operation("checkDatabase", http.MethodPost, "/database:check", "Survey a ring and read its directory groups now"),
 		"database:check", s.check)
 	rest.Handle(s.API, operation("disconnectDatabase", http.MethodPost, "/database:disconnect", "Stop managing the roles of a ring"),
@@ -127,7 +122,8 @@ func (s api) database(ctx context.Context, cluster string, asked DatabaseLogin) 
 		return nil, err
 	}
 	d := Database{Name: database.Name(cluster), Role: c.Role, Authority: c.Authority, Setup: append([]string{}, setup...), State: "ready",
-		Login: c.Status.Login, EndsWithin: c.Status.EndsWithin.Seconds(), Roles: counts[cluster], Conditions: c.Conditions(counts[cluster])}
+		Login: c.Status.Login, EndsWithin: c.Status.EndsWithin.Seconds(), Roles: counts[cluster], Conditions: c.Conditions(counts[cluster]),
+		HasSuperuser: c.Status.HasSuperuser, UnknownLogins: c.Status.UnknownLogins}
 	if c.Status.Problem != "" {
 		d.State = "unreachable"
 	} else if c.Status.Login == "" {
@@ -173,15 +169,6 @@ func (s api) setUp(ctx context.Context, in *setUpRequest) (*rest.One[Database], 
 		d.Body.Keyspaces = keyspaces
 	}
 	return d, err
-}
-
-// setLogins takes no approval and no idempotency key, for the reasons of setUp.
-func (s api) setLogins(ctx context.Context, in *setLoginsRequest) (*rest.One[Database], error) {
-	rest.RequestOf(ctx).Idempotency = ""
-	if err := firstroles.Update(ctx, s.db, in.Name(), in.Body, rest.Actor(ctx)); err != nil {
-		return nil, err
-	}
-	return s.database(ctx, in.Name(), DatabaseLogin{})
 }
 
 // authority returns the full name of an authority that the caller may use, or "" for no ID.

@@ -19,6 +19,7 @@ var permissions = rest.Permissions{
 	"database:plan database:check":                                rest.SecurityOfficer | rest.Operator,
 	"database:connect database:disconnect database:apply":         rest.SecurityOfficer | rest.Operator,
 	"databaseRole:create databaseRole:update databaseRole:delete": rest.SecurityOfficer | rest.Operator,
+	administer: rest.AdministratorOnly,
 }
 
 type api struct {
@@ -30,10 +31,11 @@ type api struct {
 func Feature(db *database.Service) feature.Feature {
 	return feature.Feature{
 		Permissions: permissions,
-		Events:      append([]events.Type{firstroles.EventUpdate}, database.Events...),
+		Events:      append([]events.Type{firstroles.EventUpdate, firstroles.EventCorrect}, database.Events...),
 		Routes: func(a *rest.API) {
 			s := api{a, db}
 			s.connectionRoutes()
+			s.loginRoutes()
 			s.planRoutes()
 			s.roleRoutes()
 			s.applicationRoutes()
@@ -52,6 +54,7 @@ func operation(id, method, path, summary string) huma.Operation {
 var (
 	roleCount = feature.Desc("csm_database_roles", "Cassandra roles that CSM owns, by state: pending, active or ending.", "cluster", "state")
 	drifted   = feature.Desc("csm_database_roles_drifted", "Owned roles that were changed outside CSM.", "cluster")
+	unknown   = feature.Desc("csm_database_unknown_logins", "Logins of a secured ring that wait for a confirmation, up to 40.", "cluster")
 	reachable = feature.Desc("csm_database_reachable", "1 if the latest survey could read the ring's roles.", "cluster")
 )
 
@@ -74,9 +77,10 @@ func metrics(db *database.Service) feature.Metrics {
 			feature.Gauge(to, roleCount, float64(counts.Active), c.Cluster, database.Active)
 			feature.Gauge(to, roleCount, float64(counts.Ending), c.Cluster, database.Ending)
 			feature.Gauge(to, drifted, float64(counts.Drifted), c.Cluster)
+			feature.Gauge(to, unknown, float64(len(c.Status.UnknownLogins)), c.Cluster)
 			feature.Gauge(to, reachable, up, c.Cluster)
 		}
 		return nil
 	}
-	return feature.Metrics{Descs: []*prometheus.Desc{roleCount, drifted, reachable}, Collect: collect}
+	return feature.Metrics{Descs: []*prometheus.Desc{roleCount, drifted, unknown, reachable}, Collect: collect}
 }

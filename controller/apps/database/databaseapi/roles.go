@@ -79,7 +79,7 @@ func (s api) roleRoutes() {
 		"databaseRole:list", s.listRoles)
 	rest.Handle(s.API, operation("getDatabaseRole", http.MethodGet, one, "Get a Cassandra role with its drift and proofs"), "databaseRole:get",
 		func(ctx context.Context, in *getRoleRequest) (*rest.One[DatabaseRole], error) {
-			return oneRole(s.db.RoleByName(ctx, in.name()))
+			return oneRole(s.db.OwnedRole(ctx, in.name()))
 		})
 
 	op := operation("createDatabaseRole", http.MethodPost, all, "Create a Cassandra role, and wait up to 20 s for the ring")
@@ -110,11 +110,11 @@ func (s api) roleRoutes() {
 }
 
 func (s api) describeLosses(ctx context.Context, c *rest.Call, p *plan.Plan, edit func(*roles.Spec)) error {
-	r, err := s.db.RoleByName(ctx, c.Name)
+	r, err := s.db.OwnedRole(ctx, c.Name)
 	if err != nil {
 		return err
 	}
-	losses, err := s.db.Losses(ctx, clusterOf(c), r.Name, edit)
+	losses, err := s.db.Losses(ctx, r, edit)
 	body, bodyErr := c.Body()
 	p.Version += strings.Join(losses, "\n")
 	if omitted := approval.AddFitting(p, body, losses); omitted > 0 {
@@ -131,10 +131,7 @@ func (s api) listRoles(ctx context.Context, in *listRolesRequest) (*rest.PageOut
 	if err := rest.PlainList(in.List, "database roles"); err != nil {
 		return nil, err
 	}
-	if _, err := s.db.Connection(ctx, in.Name()); err != nil {
-		return nil, err
-	}
-	all, err := s.db.Roles(ctx, in.Name())
+	all, err := s.db.OwnedRoles(ctx, in.Name())
 	all = slices.DeleteFunc(all, func(r database.Role) bool { return in.State != "" && r.State != in.State })
 	return rest.Listed(ctx, s.API, in.List, all, err, func(r database.Role) DatabaseRole { return DatabaseRole(r) },
 		func(r database.Role) string { return r.FullName })
@@ -147,14 +144,14 @@ var howToEnd = map[string]string{
 }
 
 func (s api) deleteRole(ctx context.Context, in *deleteRoleRequest) (*rest.One[DatabaseRole], error) {
-	r, err := s.db.RoleByName(ctx, in.name())
+	r, err := s.db.OwnedRole(ctx, in.name())
 	if err != nil {
 		return nil, err
 	}
-	if r.Source != database.FromAPI {
+	if r.Source != database.FromAPI && r.Source != database.FromShell {
 		return nil, fault.New(fault.Conflict, "other-source", "the role %q has the source %s", r.Name, r.Source).Do("%s", howToEnd[r.Source])
 	}
-	if err := s.db.End(ctx, in.Name(), r.Name, "deleted", rest.Actor(ctx)); err != nil {
+	if err := s.db.Delete(ctx, r, rest.Actor(ctx)); err != nil {
 		return nil, err
 	}
 	return oneRole(s.db.Await(ctx, in.Name(), r.Name))

@@ -1,8 +1,9 @@
 // Package firstroles prepares the roles of a ring that is being secured: it replicates system_auth, writes the first roles and
 // grants, and retires the role cassandra. Package migration decides when.
 //
-// It stores nothing. Each call reads the ring and does what is missing. It never changes the password of a role that the ring
-// already had, and it retires cassandra only in a session of another superuser.
+// Each call reads the ring and does what is missing. On a ring that had logins, it never changes the password of a role that the ring
+// already had. On any other, only the roles that the operator has chosen keep access. It retires cassandra only in a session of
+// another superuser.
 package firstroles
 
 import (
@@ -12,6 +13,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
@@ -37,9 +39,6 @@ func (w writer) run(ctx context.Context) (covered []string, err error) {
 	if err := checkLogins(w.New()); err != nil {
 		return nil, err
 	}
-	if heir := cmp.Or(w.Superuser, w.Current); w.Retire && (heir == nil || heir.Role == tlschange.DefaultRole) {
-		return nil, errNoSuperuser("the role cassandra cannot retire itself")
-	}
 	if w.needsNoSuperuser(ctx) {
 		return w.Covered, w.db.Replicate(ctx, w.Cluster, w.Actor, nil)
 	}
@@ -53,6 +52,15 @@ func (w writer) run(ctx context.Context) (covered []string, err error) {
 		return nil, err
 	}
 
+	// The caller has proved no password. Only the run that was started to create a superuser may give her one.
+	if s.isOwn && w.Superuser != nil && !w.MakesSuperuser {
+		w.warn(fmt.Sprintf("Cassandra refuses the password that you sent for %q; `csm db change-passwords` sets a new one", w.Superuser.Role))
+		w.Superuser = nil
+	}
+	if w.Retire && cmp.Or(w.Superuser, s.login).Role == tlschange.DefaultRole {
+		return nil, errNoSuperuser("the role cassandra cannot retire itself")
+	}
+
 	if w.Replicate {
 		if err := w.replicate(ctx, s); err != nil {
 			return nil, err
@@ -61,16 +69,52 @@ func (w writer) run(ctx context.Context) (covered []string, err error) {
 			return nil, err
 		}
 	}
-	if covered, err = w.writeRoles(ctx, s); err != nil || !w.Finish {
-		return covered, err
+
+	r := &review{writer: w, session: s}
+	if covered, err = r.writeRoles(ctx); err != nil {
+		return nil, err
 	}
-	return covered, w.finish(ctx, s)
+
+	switch {
+	case w.Finish:
+		return covered, r.finish(ctx)
+	case w.WasOpen:
+		return covered, r.disableStrangers(ctx)
+	case w.IsFirst && !w.RolesWritten:
+		r.warnOfSuperusers()
+	}
+	return covered, nil
+}
+
+func (w writer) warn(text string) {
+	if w.Warn != nil {
+		w.Warn(text)
+	}
+}
+
+func (w writer) sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return fault.From(ctx.Err())
+	case <-w.db.Clock.After(d):
+		return nil
+	}
+}
+
+// warnOfSuperusers names those that the plan could not read without a login.
+func (r *review) warnOfSuperusers() {
+	isExpected := func(name string) bool {
+		return name == r.login.Role || name == tlschange.DefaultRole || len(r.own) > 0 && roles.IsOwnRole(r.own[0].Name, name)
+	}
+	if others := slices.DeleteFunc(superusersOf(r.actual), isExpected); len(others) > 0 {
+		r.warn("these superusers keep their access: " + listRoles(others))
+	}
 }
 
 // replicate moves the session to another node if its own no longer knows the superuser.
 func (w writer) replicate(ctx context.Context, s *session) error {
 	err := w.db.Replicate(ctx, w.Cluster, w.Actor, s.conn)
-	if !ringdb.Refused(err) {
+	if !ringdb.Refused(err) || s.isOwn {
 		return err
 	}
 
@@ -86,6 +130,9 @@ func (w writer) replicate(ctx context.Context, s *session) error {
 // needsNoSuperuser reports whether only the replication is due, and CSM's own role may change it.
 func (w writer) needsNoSuperuser(ctx context.Context) bool {
 	if !w.Replicate || w.Current != nil || len(w.New()) > 0 || w.KeepAccess || w.Finish {
+		return false
+	}
+	if w.OwnSuperuser || w.Review {
 		return false
 	}
 	actual, err := w.db.ReadRing(ctx, w.Cluster)
@@ -105,29 +152,58 @@ func (w writer) ownRoles(ctx context.Context) ([]database.OwnRole, error) {
 		return nil, fmt.Errorf("describe CSM's roles: %w", err)
 	}
 	maps.Copy(own[0].Permissions, roles.ReplicationGrant())
+
+	hash, err := w.db.SuperuserHash(ctx, w.Cluster)
+	if err == nil && w.OwnSuperuser {
+		hash, err = w.db.KeepSuperuser(ctx, w.Cluster, false, w.Actor)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("describe CSM's superuser: %w", err)
+	}
+
+	// An operator may have dropped it, so only its stage writes it again. A ring without logins has nothing to rely on.
+	if w.OwnSuperuser || w.WasOpen && hash != "" {
+		own = append(own, database.OwnRole{Name: roles.SuperuserRole(own[0].Name), PasswordHash: hash, Superuser: true})
+	}
 	return own, nil
 }
 
-func (w writer) writeRoles(ctx context.Context, s *session) (covered []string, err error) {
-	own, err := w.ownRoles(ctx)
+func (r *review) writeRoles(ctx context.Context) (covered []string, err error) {
+	if r.own, err = r.ownRoles(ctx); err != nil {
+		return nil, err
+	}
+	if r.choices, err = r.db.Choices(ctx, r.Cluster); err != nil {
+		return nil, err
+	}
+
+	work := r.RoleWork
+	if r.verified && r.login == r.Superuser && !r.WasOpen { // the login has proved the role and its password
+		work.Superuser = nil
+	}
+	p, err := missingRows(work, r.actual, r.own, r.choices)
 	if err != nil {
 		return nil, err
 	}
 
-	work := w.RoleWork
-	if s.verified && s.login == w.Superuser { // the login has proved the role and its password
-		work.Superuser = nil
-	}
-	rows, covered, err := missingRows(work, s.actual, own)
-	for _, r := range rows {
-		if err := r.insert(ctx, s.conn, s.actual); err != nil {
+	if r.Review {
+		err := r.choose(ctx, func(choices map[string]database.Choice) {
+			clear(choices)
+			maps.Copy(choices, p.choices)
+		})
+		if err != nil {
 			return nil, err
 		}
-		if r.warning != "" && w.Warn != nil {
-			w.Warn(r.warning)
+	}
+
+	for _, row := range p.rows {
+		if err := row.insert(ctx, r.conn, r.actual); err != nil {
+			return nil, err
+		}
+		if row.warning != "" {
+			r.warn(row.warning)
 		}
 	}
-	return covered, err
+	return p.covered, nil
 }
 
 // insert writes what the ring lacks. The grants come first, so that a role that exists is complete.
@@ -140,50 +216,91 @@ func (r row) insert(ctx context.Context, conn *ringdb.Conn, actual *roles.Ring) 
 			return err
 		}
 	}
-	if present := actual.Roles[r.role]; r.hash == "" || present.Login && present.PasswordHash == r.hash {
+	present := actual.Roles[r.role]
+	isAlike := present.Login && present.Superuser == r.superuser
+	if r.hash == "" || isAlike && present.PasswordHash == r.hash {
 		return nil
 	}
 	return conn.InsertRole(ctx, r.role, r.hash, r.superuser)
 }
 
-// finish needs the superuser's password from the request. That proves that a person holds it.
-func (w writer) finish(ctx context.Context, s *session) (err error) {
-	if !s.verified {
-		return fault.New(fault.Unavailable, "logins-off", "%s does not ask for a login yet", s.conn.Node.Address).
+// finish logs in with the new superuser's password from the request, if it has one. That proves that a person holds it.
+func (r *review) finish(ctx context.Context) (err error) {
+	if !r.verified {
+		return fault.New(fault.Unavailable, "logins-off", "%s does not ask for a login yet", r.conn.Node.Address).
 			Do("try again when it has restarted")
 	}
-
-	conn, superuser := s.conn, cmp.Or(w.Superuser, s.login)
-	if superuser != s.login {
-		conn, err = w.db.DialAs(ctx, w.Cluster, superuser.Role, superuser.Password)
-		if ringdb.WrongPassword(err) {
-			return fault.New(fault.Unavailable, "login-cached", "Cassandra does not accept the new password of %q yet", superuser.Role).
-				Do("try again after credentials_validity")
-		} else if err != nil {
-			return err
-		}
-		defer conn.Close()
-	}
-
-	_, err = w.db.SetUpIn(ctx, conn, w.Cluster, database.Setup{Superuser: superuser.Role}, w.Actor)
-	if err != nil || !w.Retire {
+	if err := r.becomeNewSuperuser(ctx); err != nil {
 		return err
 	}
-	return retire(ctx, conn, s.actual)
-}
+	if r.actual, err = r.conn.Ring(ctx); err != nil {
+		return fmt.Errorf("read the roles: %w", err)
+	}
 
-func retire(ctx context.Context, conn *ringdb.Conn, actual *roles.Ring) error {
-	if shipped := actual.Roles[tlschange.DefaultRole]; !shipped.Login && !shipped.Superuser {
+	if r.Review {
+		if err := r.complete(ctx); err != nil {
+			return err
+		}
+	}
+	if _, err := r.db.SetUpIn(ctx, r.conn, r.Cluster, database.Setup{Superuser: r.login.Role}, r.Actor); err != nil {
+		return err
+	}
+
+	// A role without a login was retired earlier, and may have kept the grants of a creator.
+	shipped := r.actual.Roles[tlschange.DefaultRole]
+	isRetired := !shipped.Login && !shipped.Superuser && heirOfDefaultRole(r.actual) == ""
+	if r.Retire || r.Review && isRetired {
+		if err := retire(ctx, r.conn, r.actual); err != nil {
+			return err
+		}
+	}
+
+	if !r.Review {
 		return nil
 	}
+	return r.db.MarkReviewed(ctx, r.Cluster, r.Actor)
+}
+
+func (r *review) becomeNewSuperuser(ctx context.Context) error {
+	if r.Superuser == nil || r.Superuser == r.login {
+		return nil
+	}
+
+	conn, err := r.db.DialAs(ctx, r.Cluster, r.Superuser.Role, r.Superuser.Password)
+	if ringdb.WrongPassword(err) {
+		return fault.New(fault.Unavailable, "login-cached", "Cassandra does not accept the new password of %q yet", r.Superuser.Role).
+			Do("try again after credentials_validity")
+	} else if err != nil {
+		return err
+	}
+
+	r.conn.Close()
+	r.conn, r.login, r.isOwn = conn, r.Superuser, false
+	return nil
+}
+
+// retire also takes the rights, because LOGIN = false alone would leave them to open sessions. The role has all rights on
+// each keyspace and table that it has created.
+func retire(ctx context.Context, conn *ringdb.Conn, actual *roles.Ring) error {
+	shipped := actual.Roles[tlschange.DefaultRole]
+	rights := correction{role: tlschange.DefaultRole, memberOf: shipped.MemberOf, grants: actual.Permissions[tlschange.DefaultRole],
+		identities: actual.IdentitiesByRole()[tlschange.DefaultRole]}
+	isActive := shipped.Login || shipped.Superuser
+	if !isActive && len(rights.memberOf)+len(rights.grants)+len(rights.identities) == 0 {
+		return nil
+	}
+
 	if heir := heirOfDefaultRole(actual); heir != "" {
 		return fault.New(fault.Refused, "default-role-in-use", "%q has its rights through the role cassandra", heir).
 			Do("grant it its own, run `REVOKE cassandra FROM %s`, and repeat this command", roles.Quote(heir))
 	}
+	if err := rights.write(ctx, conn, actual); err != nil || !isActive {
+		return err
+	}
+
 	hash, err := hashPassword(rand.Text())
 	if err != nil {
 		return err
 	}
-	// LOGIN = false alone would leave open sessions their rights.
 	return conn.Exec(ctx, roles.SetPassword(tlschange.DefaultRole, hash)+" AND SUPERUSER = false AND LOGIN = false")
 }

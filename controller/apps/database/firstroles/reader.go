@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -28,15 +29,48 @@ func Reader(db *database.Service) migration.RoleReader {
 			return migration.RingRoles{}, fmt.Errorf("read the connection: %w", err)
 		}
 
+		lacks, err := db.Lacks(ctx, cluster, actual)
+		if err != nil {
+			return migration.RingRoles{}, err
+		}
+		isOfCSM, err := rolesOfCSM(ctx, db, connection)
+		if err != nil {
+			return migration.RingRoles{}, err
+		}
+
 		// An earlier release gave CSM's role no right to replicate. That asks for a superuser only once a data centre is coming.
 		needsGrant := connection.Status.Replication.Joining && !actual.MayReplicate()
 		found := migration.RingRoles{Names: slices.Sorted(maps.Keys(actual.Roles)), Replicated: len(steps) == 0 && !needsGrant,
 			DefaultRoleActive: actual.Roles[tlschange.DefaultRole].Login || actual.Roles[tlschange.DefaultRole].Superuser}
+		found.HasOwnSuperuser, found.LacksOwnSuperuser, found.LacksChosenAccess = actual.HasSuperuser, lacks.Superuser, lacks.ChosenAccess
+
 		for _, name := range found.Names {
-			if name != tlschange.DefaultRole && actual.Roles[name].Login && actual.IsSuperuser(name) {
-				found.Superusers = append(found.Superusers, name)
+			if r := actual.Roles[name]; r.PasswordHash != "" && !isOfCSM[name] && name != tlschange.DefaultRole {
+				found.Logins = append(found.Logins, name)
 			}
 		}
+		found.Superusers = slices.DeleteFunc(superusersOf(actual), func(name string) bool { return isOfCSM[name] || name == tlschange.DefaultRole })
 		return found, nil
 	}
+}
+
+// rolesOfCSM returns CSM's own roles, and those that it has a record of.
+func rolesOfCSM(ctx context.Context, db *database.Service, c database.Connection) (map[string]bool, error) {
+	recorded, err := db.Roles(ctx, c.Cluster)
+	if err != nil {
+		return nil, fmt.Errorf("read the declared roles: %w", err)
+	}
+
+	all := map[string]bool{c.Role: true, roles.AgentRole(c.Role): true, roles.SuperuserRole(c.Role): true}
+	for _, r := range recorded {
+		all[r.Name] = r.State != database.Ended
+	}
+	return all, nil
+}
+
+// superusersOf returns the superusers that can log in, sorted.
+func superusersOf(actual *roles.Ring) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(actual.Roles)), func(name string) bool {
+		return !actual.Roles[name].Login || !actual.IsSuperuser(name)
+	})
 }

@@ -1,6 +1,7 @@
 package firstroles
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,8 +27,7 @@ type row struct {
 	superuser  bool
 	// warning is for the caller, once the row is written.
 	warning string
-	// grants are permissions by resource.
-	grants map[string][]string
+	grants  grants
 }
 
 func checkLogins(logins []migration.RingLogin) error {
@@ -55,71 +55,244 @@ func hashPassword(password string) (string, error) {
 	return string(hash), err
 }
 
-// broadAccess is what an application can do with data while the ring has no authorizer.
-func broadAccess(actual *roles.Ring) map[string][]string {
-	data := []string{"ALTER", "CREATE", "DROP", "MODIFY", "SELECT"}
-	if actual.Version5 { // without these, queries would return masked values
-		data = append(data, "SELECT_MASKED", "UNMASK")
-	}
-	return map[string][]string{"data": data, "functions": {"EXECUTE"}}
+// rowPlan decides which rows a request writes.
+type rowPlan struct {
+	migration.RoleWork
+	actual *roles.Ring
+	// own are CSM's roles. The first is that of the controllers.
+	own []database.OwnRole
+	// choices are those of earlier requests at first, and then those of this one too.
+	choices map[string]database.Choice
+
+	rows []row
+	// covered are all roles that can log in afterwards.
+	covered []string
 }
 
-// missingRows returns what to write, and all roles that can log in afterwards. After an error it returns no rows.
-func missingRows(w migration.RoleWork, actual *roles.Ring, own []database.OwnRole) (rows []row, covered []string, err error) {
-	if rows, err = ownRows(actual, own); err != nil {
-		return nil, nil, err
+// missingRows returns what to write. After an error it returns no rows.
+func missingRows(w migration.RoleWork, actual *roles.Ring, own []database.OwnRole, choices map[string]database.Choice) (rowPlan, error) {
+	p := rowPlan{RoleWork: w, actual: actual, own: own, choices: map[string]database.Choice{}}
+	if !w.WasOpen || w.RolesWritten { // what an earlier run chose, any client could change since
+		maps.Copy(p.choices, choices)
 	}
-	for _, o := range own {
-		covered = append(covered, o.Name)
+
+	named, err := namedKeyspaces(actual, w.Grants)
+	if err != nil {
+		return rowPlan{}, err
 	}
-	for i, l := range w.New() {
-		r := row{role: l.Role, superuser: i == 0 && w.Superuser != nil}
-		present, exists := actual.Roles[l.Role]
-		alike := exists && present.Login && present.Superuser == r.superuser
+	for role, keyspaces := range named {
+		c := p.choices[role]
+		c.Keyspaces = keyspaces
+		p.choices[role] = c
+	}
+
+	for _, step := range []func() error{p.addOwn, p.addNew, p.addKept, p.addExisting} {
+		if err := step(); err != nil {
+			return rowPlan{}, err
+		}
+	}
+	if err := checkNamed(named, p.getsKeyspaces); err != nil {
+		return rowPlan{}, err
+	}
+	return p, nil
+}
+
+func (p *rowPlan) getsKeyspaces(role string) bool {
+	if len(p.own) > 0 && roles.IsOwnRole(p.own[0].Name, role) {
+		return false
+	}
+
+	isWritten := slices.ContainsFunc(p.rows, func(r row) bool { return r.role == role && r.grants != nil })
+	isSent := slices.ContainsFunc(p.Applications, func(l migration.RingLogin) bool { return l.Role == role })
+	return isWritten || isSent || slices.Contains(p.covered, role) && hasBroadAccess(p.actual, role) || slices.Contains(p.Covered, role)
+}
+
+// firstAccess is what a login gets with its role.
+func (p *rowPlan) firstAccess(role string) grants {
+	named := withToolDefault(role, p.choices[role].Keyspaces)
+	if len(named) == 0 && p.IsFirst {
+		return broadAccess(p.actual)
+	}
+	return accessTo(p.actual, named)
+}
+
+// choose notes a login that the operator has named, with the hash that it must have at the end.
+func (p *rowPlan) choose(role, hash string, superuser bool) {
+	p.covered = append(p.covered, role)
+	if c := p.choices[role]; p.WasOpen {
+		c.PasswordHash, c.Superuser = hash, superuser
+		p.choices[role] = c
+	}
+}
+
+func (p *rowPlan) addApplication(role, hash string) {
+	if len(p.own) > 0 {
+		p.rows = append(p.rows, row{role: p.own[0].Name, grants: ownership(role)})
+	}
+	p.rows = append(p.rows, row{role: role, hash: hash, grants: p.firstAccess(role)})
+	p.choose(role, hash, false)
+}
+
+func (p *rowPlan) addOwn() error {
+	for _, o := range p.own {
+		if !p.WasOpen && p.isAnothers(o) {
+			return fault.New(fault.Conflict, "role-exists", "the cluster has a role %q that is not CSM's", o.Name).
+				Do("give CSM another name with `csm db connect --role NAME`, and repeat this command")
+		}
+		p.rows = append(p.rows, row{role: o.Name, hash: o.PasswordHash, superuser: o.Superuser, grants: o.Permissions})
+		p.covered = append(p.covered, o.Name)
+	}
+	return nil
+}
+
+// isAnothers reports whether the ring uses the name of one of CSM's roles for something else.
+func (p *rowPlan) isAnothers(o database.OwnRole) bool {
+	if _, exists := p.actual.Roles[o.Name]; !exists {
+		return false
+	}
+	if p.actual.IsSuperuser(o.Name) && !o.Superuser {
+		return true
+	}
+
+	// After a restore the ring may have CSM's roles with passwords that the state does not know. This grant marks them.
+	manager := p.own[0]
+	isMarked := slices.Contains(p.actual.Permissions[manager.Name]["roles/"+roles.AgentRole(manager.Name)], "ALTER")
+	return !isMarked && p.actual.Roles[manager.Name].PasswordHash != manager.PasswordHash
+}
+
+func (p *rowPlan) addNew() error {
+	for i, l := range p.New() {
+		if slices.Contains(p.covered, l.Role) {
+			return errNameTaken(l.Role)
+		}
+
+		add := p.addNewApplication
+		if i == 0 && p.Superuser != nil {
+			add = p.addNewSuperuser
+		}
+		if err := add(l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *rowPlan) addNewSuperuser(l migration.RingLogin) (err error) {
+	r := row{role: l.Role, superuser: true}
+	present, exists := p.actual.Roles[l.Role]
+
+	switch isAlike := present.Login && present.Superuser; {
+	case !exists:
+	case isAlike && hasPassword(p.actual, l):
+		p.choose(l.Role, present.PasswordHash, true)
+		return nil
+	case p.WasOpen, isAlike && slices.Contains(p.Created, l.Role): // the password was lost, or changed in the file or the ring
+		r.warning = fmt.Sprintf("the superuser %q had another password, which CSM has replaced with the one that you sent", l.Role)
+	case isAlike:
+		return errOtherPassword(l.Role)
+	default:
+		return errNameTaken(l.Role)
+	}
+
+	if r.hash, err = hashPassword(l.Password); err != nil {
+		return err
+	}
+	p.rows = append(p.rows, r)
+	p.choose(l.Role, r.hash, true)
+	return nil
+}
+
+func (p *rowPlan) addNewApplication(l migration.RingLogin) error {
+	present, exists := p.actual.Roles[l.Role]
+	isAlike := present.Login && !present.Superuser
+
+	switch chosen := p.choices[l.Role].PasswordHash; {
+	case p.WasOpen && chosen != "":
+		p.addApplication(l.Role, chosen)
+	case !exists:
+		hash, err := hashPassword(l.Password)
+		p.addApplication(l.Role, hash)
+		return err
+	case p.WasOpen && hasPassword(p.actual, l):
+		p.addApplication(l.Role, present.PasswordHash)
+	case p.WasOpen:
+		return fault.New(fault.Conflict, "role-exists", "the cluster has a role %q already, with a password that any client may have set", l.Role).
+			Do("if that login is yours, repeat the command to keep it; otherwise choose another name")
+	case isAlike && (slices.Contains(p.Created, l.Role) || hasPassword(p.actual, l)): // an application may be using it
+		p.covered = append(p.covered, l.Role)
+		if named := p.choices[l.Role].Keyspaces; len(named) > 0 && p.names(l.Role) {
+			p.rows = append(p.rows, row{role: l.Role, grants: accessTo(p.actual, named)})
+		}
+	default:
+		return errNameTaken(l.Role)
+	}
+	return nil
+}
+
+func (p *rowPlan) names(role string) bool {
+	return slices.ContainsFunc(p.Grants, func(g migration.RingGrant) bool { return g.Role == role })
+}
+
+// addKept gives the logins that the operator keeps the access of applications. They keep their passwords, and are no superusers.
+func (p *rowPlan) addKept() error {
+	if !p.WasOpen { // each login stays anyway
+		return nil
+	}
+
+	for _, role := range p.Keep {
+		hash := cmp.Or(p.choices[role].PasswordHash, p.actual.Roles[role].PasswordHash)
 		switch {
-		case alike && !r.superuser && slices.Contains(w.Created, l.Role): // an application may be using it
-			continue
-		case alike && hasPassword(actual, l):
-			continue
-		case alike && slices.Contains(w.Created, l.Role): // the superuser's password was lost, or changed in the file or the ring
-			r.warning = fmt.Sprintf("the superuser %q had another password, which CSM has replaced with the one that you sent", l.Role)
-		case alike && r.superuser:
-			return nil, nil, errOtherPassword(l.Role)
-		case exists || slices.Contains(covered, l.Role):
-			return nil, nil, errNameTaken(l.Role)
-		case !r.superuser:
-			r.grants = broadAccess(actual)
-			if len(own) > 0 {
-				rows = append(rows, ownershipRow(own[0].Name, l.Role))
-			}
+		case slices.Contains(p.covered, role), role == tlschange.DefaultRole:
+			return errNameTaken(role)
+		case hash == "" || roles.NameProblem(role) != "":
+			return fault.New(fault.Invalid, "bad-login", "the cluster has no login %.60q that CSM can keep", role).Do("leave it out")
 		}
-		if r.hash, err = hashPassword(l.Password); err != nil {
-			return nil, nil, err
-		}
-		rows, covered = append(rows, r), append(covered, l.Role)
+		p.addApplication(role, hash)
 	}
-	hasSuperuser := w.Superuser != nil
-	for _, name := range slices.Sorted(maps.Keys(actual.Roles)) {
-		if !actual.Roles[name].Login || slices.Contains(covered, name) {
-			continue
-		}
-		covered, hasSuperuser = append(covered, name), hasSuperuser || actual.IsSuperuser(name)
-		needsGrants := !actual.IsSuperuser(name) && !slices.Contains(w.Covered, name) && !isBundleOfLogin(actual, name)
-		if w.KeepAccess && needsGrants {
-			rows = append(rows, row{role: name, grants: broadAccess(actual)})
+
+	superusers := []string{tlschange.DefaultRole} // a later stage retires it, unless the operator has chosen to keep it
+	if p.Current != nil {
+		superusers = append(superusers, p.Current.Role)
+	}
+	for _, role := range superusers {
+		present := p.actual.Roles[role]
+		if present.Login && present.Superuser && p.choices[role].PasswordHash == "" {
+			p.choose(role, present.PasswordHash, true)
 		}
 	}
-	if w.Connect && !hasSuperuser {
-		return nil, nil, fault.New(fault.Refused, "no-superuser", "the cluster has no superuser, so logins would lock you out").
+	return nil
+}
+
+// addExisting covers the logins that stay, and gives them access if the run turns on permissions.
+func (p *rowPlan) addExisting() error {
+	hasSuperuser := p.Superuser != nil
+	for _, name := range slices.Sorted(maps.Keys(p.actual.Roles)) {
+		isStranger := p.WasOpen && p.choices[name].PasswordHash == ""
+		if !p.actual.Roles[name].Login || isStranger {
+			continue
+		}
+
+		isSuperuser := p.actual.IsSuperuser(name)
+		if hasSuperuser = hasSuperuser || isSuperuser; slices.Contains(p.covered, name) {
+			continue
+		}
+
+		p.covered = append(p.covered, name)
+		needsGrants := !isSuperuser && !slices.Contains(p.Covered, name) && !isBundleOfLogin(p.actual, name)
+		if p.KeepAccess && needsGrants {
+			p.rows = append(p.rows, row{role: name, grants: p.firstAccess(name)})
+		}
+	}
+
+	if p.Connect && !hasSuperuser {
+		return fault.New(fault.Refused, "no-superuser", "the cluster has no superuser, so logins would lock you out").
 			Do("run `csm migration abort --reason ...`, and secure the cluster without --skip superuser")
 	}
-	return rows, covered, nil
+	return nil
 }
 
-// ownershipRow is what Cassandra gives a role's creator. With it, a roles file can narrow the role later.
-func ownershipRow(manager, role string) row {
-	return row{role: manager, grants: map[string][]string{"roles/" + role: {"ALTER", "AUTHORIZE", "DROP"}}}
-}
+// ownership is what Cassandra gives a role's creator. With it, CSM can narrow the role later.
+func ownership(role string) grants { return grants{"roles/" + role: {"ALTER", "AUTHORIZE", "DROP"}} }
 
 func errNameTaken(role string) error {
 	return fault.New(fault.Conflict, "role-exists", "the name %q is taken, and CSM takes over no role", role).
@@ -130,21 +303,6 @@ func errNameTaken(role string) error {
 func isBundleOfLogin(actual *roles.Ring, name string) bool {
 	canLogIn := func(parent string) bool { return actual.Roles[parent].Login }
 	return strings.HasPrefix(name, bundle.RolePrefix) && slices.ContainsFunc(actual.Roles[name].MemberOf, canLogIn)
-}
-
-// ownRows returns the rows of CSM's roles. The first is that of the controllers.
-func ownRows(actual *roles.Ring, own []database.OwnRole) (rows []row, err error) {
-	for _, o := range own {
-		_, exists := actual.Roles[o.Name]
-		// After a restore the ring may have CSM's roles with passwords that the state does not know. This grant marks them.
-		marked := slices.Contains(actual.Permissions[own[0].Name]["roles/"+roles.AgentRole(own[0].Name)], "ALTER")
-		if exists && (actual.IsSuperuser(o.Name) || !marked && actual.Roles[own[0].Name].PasswordHash != own[0].PasswordHash) {
-			return nil, fault.New(fault.Conflict, "role-exists", "the cluster has a role %q that is not CSM's", o.Name).
-				Do("give CSM another name with `csm db connect --role NAME`, and repeat this command")
-		}
-		rows = append(rows, row{role: o.Name, hash: o.PasswordHash, grants: o.Permissions})
-	}
-	return rows, nil
 }
 
 // heirOfDefaultRole returns a role that is a superuser only as a member of cassandra, or "".

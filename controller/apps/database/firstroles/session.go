@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
@@ -22,18 +23,28 @@ type session struct {
 	actual *roles.Ring
 	// verified is set if Cassandra checked the login. A node without logins accepts any.
 	verified bool
+	// isOwn is set if the login is CSM's own superuser. It has no password then.
+	isOwn bool
 }
 
 // logIn returns a session with the first login that the ring accepts.
 func (w writer) logIn(ctx context.Context) (*session, error) {
+	if w.Superuser != nil {
+		if s, err := logInAs(ctx, w.db, w.Cluster, w.Superuser); !ringdb.WrongPassword(err) {
+			return s, err
+		}
+	}
+
+	if w.Current == nil {
+		s, err := logInAsOwn(ctx, w.db, w.Cluster, database.TaskSecure, w.Actor)
+		if !fault.HasReason(err, database.NoSuperuser) && !fault.HasReason(err, database.NotConnected) {
+			return s, err
+		}
+	}
+
 	current := cmp.Or(w.Current, &migration.RingLogin{Role: tlschange.DefaultRole, Password: tlschange.DefaultRole})
-	for _, l := range []*migration.RingLogin{w.Superuser, current} {
-		if l == nil {
-			continue
-		}
-		if conn, err := w.db.DialAs(ctx, w.Cluster, l.Role, l.Password); !ringdb.WrongPassword(err) {
-			return &session{conn: conn, login: l}, err
-		}
+	if s, err := logInAs(ctx, w.db, w.Cluster, current); !ringdb.WrongPassword(err) {
+		return s, err
 	}
 
 	why := fmt.Sprintf("Cassandra refuses the login of %q", current.Role)
@@ -52,6 +63,19 @@ func (w writer) logIn(ctx context.Context) (*session, error) {
 		return nil, errOtherPassword(w.Superuser.Role)
 	}
 	return nil, errNoSuperuser(why)
+}
+
+func logInAs(ctx context.Context, db *database.Service, cluster string, l *migration.RingLogin) (*session, error) {
+	conn, err := db.DialAs(ctx, cluster, l.Role, l.Password)
+	return &session{conn: conn, login: l}, err
+}
+
+func logInAsOwn(ctx context.Context, db *database.Service, cluster string, task database.Task, actor string) (*session, error) {
+	conn, err := db.DialSuperuser(ctx, cluster, task, actor)
+	if err != nil {
+		return nil, err
+	}
+	return &session{conn: conn, login: &migration.RingLogin{Role: conn.Role()}, isOwn: true}, nil
 }
 
 // verify reads the ring, and refuses a login that is not a superuser's. current may be nil.

@@ -21,20 +21,24 @@ import (
 
 // EventUpdate is the audit event of Update.
 var EventUpdate = events.Type{Name: "database.set-logins", Severity: events.High, Security: true,
-	Doc: "CSM used a superuser's password to add the roles of applications, or to change passwords."}
+	Doc: "CSM used a superuser to add the roles of applications, or to change passwords."}
 
 // defaultCredentialsValidity is how long a stock node takes a role's previous password, and refuses its new one.
 const defaultCredentialsValidity = 2 * time.Second
 
+// maxCost bounds the work for a hash that any client may have written. Each step doubles the time.
+const maxCost = 14
+
 // LoginChanges change the roles of the passwords file after the cluster is secured.
 type LoginChanges struct {
-	Superuser migration.RingLogin   `json:"superuser" doc:"with its present password"`
-	Add       []migration.RingLogin `json:"add,omitempty" maxItems:"50" doc:"applications to create, with access to all keyspaces"`
-	Change    []migration.RingLogin `json:"change,omitempty" maxItems:"257" doc:"existing roles with their new passwords"`
+	Add    []migration.RingLogin `json:"add,omitempty" maxItems:"50" doc:"applications to create"`
+	Grants []migration.RingGrant `json:"grants,omitempty" maxItems:"50" doc:"the keyspaces of those; an application gets no others"`
+	Change []migration.RingLogin `json:"change,omitempty" maxItems:"257" doc:"existing roles with their new passwords"`
 }
 
 // Update makes the changes that the ring lacks, so it can be repeated. It checks all of them before the first.
-func Update(ctx context.Context, db *database.Service, cluster string, c LoginChanges, actor string) error {
+// If superuser is nil, it uses CSM's own.
+func Update(ctx context.Context, db *database.Service, cluster string, superuser *migration.RingLogin, c LoginChanges, actor string) error {
 	if err := checkLogins(slices.Concat(c.Add, c.Change)); err != nil {
 		return err
 	}
@@ -54,46 +58,52 @@ func Update(ctx context.Context, db *database.Service, cluster string, c LoginCh
 			Do("change them when `csm cluster secure` has ended")
 	}
 
-	conn, err := db.DialAs(ctx, cluster, c.Superuser.Role, c.Superuser.Password)
-	if ringdb.WrongPassword(err) {
-		return fault.New(fault.Refused, "superuser-refused", "Cassandra refuses this password of %q", c.Superuser.Role).
-			Do("name a file with its present password in --password-file")
-	} else if err != nil {
+	s, err := logInToUpdate(ctx, db, cluster, superuser, actor)
+	if err != nil {
 		return err
 	}
-	defer conn.Close()
+	defer s.conn.Close()
 
-	s := &session{conn: conn, login: &c.Superuser}
-	if err := s.verify(ctx, s.login); err != nil {
+	if err := s.verify(ctx, superuser); err != nil {
 		return err
 	}
-	rows, err := updatedRows(c, s.actual, connection.Role)
+	rows, err := updatedRows(c, s.actual, connection.Role, s.login.Role)
 	if err != nil || state.OnlyTries(ctx) {
 		return err
 	}
 
 	written, err := s.write(ctx, rows)
 	if len(written) > 0 {
-		event := EventUpdate.On(database.Name(cluster)).With("superuser", c.Superuser.Role).With("roles", strings.Join(written, " "))
+		event := EventUpdate.On(database.Name(cluster)).With("superuser", s.login.Role).With("roles", strings.Join(written, " "))
 		event.Actor = actor
 		db.Events.Record(ctx, event)
 	}
 	if err != nil {
 		return err
 	}
-	if err := db.Survey(ctx, cluster); err != nil { // from now on, an earlier password is an old one
+
+	for _, l := range c.Add {
+		if err := db.Redeclare(ctx, cluster, l.Role, actor); err != nil {
+			return err
+		}
+	}
+	if err := db.Survey(ctx, cluster); err != nil || len(c.Change) == 0 { // from now on, an earlier password is an old one
 		return err
 	}
-	if len(c.Change) == 0 {
-		return nil
+	return writer{db: db}.sleep(ctx, defaultCredentialsValidity)
+}
+
+func logInToUpdate(ctx context.Context, db *database.Service, cluster string, superuser *migration.RingLogin, actor string) (*session, error) {
+	if superuser == nil {
+		return logInAsOwn(ctx, db, cluster, database.TaskSetLogins, actor)
 	}
 
-	select {
-	case <-ctx.Done():
-		return fault.From(ctx.Err())
-	case <-db.Clock.After(defaultCredentialsValidity):
-		return nil
+	s, err := logInAs(ctx, db, cluster, superuser)
+	if ringdb.WrongPassword(err) {
+		return nil, fault.New(fault.Refused, "superuser-refused", "Cassandra refuses this password of %q", superuser.Role).
+			Do("name a file with its present password in --password-file")
 	}
+	return s, err
 }
 
 // write returns the roles that it has sent a password for. It reads them back, because Cassandra ignores a write with an earlier timestamp.
@@ -121,13 +131,24 @@ func (s *session) write(ctx context.Context, rows []row) (written []string, err 
 }
 
 // updatedRows puts the superuser's own password last, so that the same request can be repeated after a failure.
-func updatedRows(c LoginChanges, actual *roles.Ring, manager string) (rows []row, err error) {
+func updatedRows(c LoginChanges, actual *roles.Ring, manager, superuser string) (rows []row, err error) {
+	named, err := namedKeyspaces(actual, c.Grants)
+	if err != nil {
+		return nil, err
+	}
+	isAdded := func(role string) bool {
+		return slices.ContainsFunc(c.Add, func(l migration.RingLogin) bool { return l.Role == role })
+	}
+	if err := checkNamed(named, isAdded); err != nil {
+		return nil, err
+	}
+
 	for _, l := range c.Add {
 		_, exists := actual.Roles[l.Role]
 		if hasPassword(actual, l) {
 			continue
 		}
-		if exists {
+		if exists || roles.IsOwnRole(manager, l.Role) {
 			return nil, errNameTaken(l.Role)
 		}
 
@@ -135,7 +156,8 @@ func updatedRows(c LoginChanges, actual *roles.Ring, manager string) (rows []row
 		if err != nil {
 			return nil, err
 		}
-		rows = append(rows, ownershipRow(manager, l.Role), row{role: l.Role, hash: hash, grants: broadAccess(actual)})
+		rows = append(rows, row{role: manager, grants: ownership(l.Role)},
+			row{role: l.Role, hash: hash, grants: accessTo(actual, withToolDefault(l.Role, named[l.Role]))})
 	}
 
 	var last []row
@@ -151,7 +173,7 @@ func updatedRows(c LoginChanges, actual *roles.Ring, manager string) (rows []row
 		if r.hash, err = hashPassword(l.Password); err != nil {
 			return nil, err
 		}
-		if l.Role == c.Superuser.Role {
+		if l.Role == superuser {
 			last = append(last, r)
 		} else {
 			rows = append(rows, r)
@@ -164,7 +186,7 @@ func whyPasswordStays(actual *roles.Ring, manager, role string) string {
 	switch {
 	case !actual.Roles[role].Login:
 		return "the cluster has no such role that can log in"
-	case role == manager, role == roles.AgentRole(manager):
+	case roles.IsOwnRole(manager, role):
 		return "CSM logs in with it"
 	case strings.HasPrefix(role, bundle.RolePrefix):
 		return "it belongs to a bundle"
@@ -173,5 +195,9 @@ func whyPasswordStays(actual *roles.Ring, manager, role string) string {
 }
 
 func hasPassword(actual *roles.Ring, l migration.RingLogin) bool {
-	return bcrypt.CompareHashAndPassword([]byte(actual.Roles[l.Role].PasswordHash), []byte(l.Password)) == nil
+	hash := []byte(actual.Roles[l.Role].PasswordHash)
+	if cost, _ := bcrypt.Cost(hash); cost > maxCost {
+		return false
+	}
+	return bcrypt.CompareHashAndPassword(hash, []byte(l.Password)) == nil
 }

@@ -148,6 +148,9 @@ func dial(node Node, login Login, own *driverReads) (*Conn, error) {
 	return &Conn{Node: node, role: login.Role, session: session}, nil
 }
 
+// Role returns the role that the session has logged in with.
+func (c *Conn) Role() string { return c.role }
+
 // Close ends the session. It does not wait, because the driver can block while it reconnects to a dead node.
 func (c *Conn) Close() { go c.session.Close() }
 

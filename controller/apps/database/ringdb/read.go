@@ -114,7 +114,8 @@ func (c *Conn) readViews(ctx context.Context, r *roles.Ring) error {
 
 func (c *Conn) newRing(s Settings) *roles.Ring {
 	return &roles.Ring{Manager: c.role, Version5: AtLeast(s.Version, 5, 0, 0), Authorizer: s.Enforces(), CacheTime: s.CacheTime,
-		Roles: map[string]roles.Actual{}, Permissions: map[string]map[string][]string{}, Identities: map[string]string{}}
+		TakesPasswords: s.Authenticator == "PasswordAuthenticator", Roles: map[string]roles.Actual{},
+		Permissions: map[string]map[string][]string{}, Identities: map[string]string{}}
 }
 
 // scanRoles adds the roles that a WHERE clause selects to r, with their permissions.

@@ -47,6 +47,40 @@ func (c *Conn) InsertGrant(ctx context.Context, role, resource string, permissio
 		permissions, role, resource)
 }
 
+// DeleteGrant takes permissions from a role as rows. held is all that the role has on the resource.
+func (c *Conn) DeleteGrant(ctx context.Context, role, resource string, permissions, held []string) error {
+	if len(permissions) < len(held) {
+		return c.writeAuth(ctx, `UPDATE system_auth.role_permissions SET permissions = permissions - ? WHERE role = ? AND resource = ?`,
+			permissions, role, resource)
+	}
+
+	if err := c.writeAuth(ctx, `DELETE FROM system_auth.role_permissions WHERE role = ? AND resource = ?`, role, resource); err != nil {
+		return err
+	}
+	return c.writeAuth(ctx, `DELETE FROM system_auth.resource_role_permissons_index WHERE resource = ? AND role = ?`, resource, role)
+}
+
+// DisableRole takes the login and the status of a superuser from a role. Its password stays.
+func (c *Conn) DisableRole(ctx context.Context, role string) error {
+	return c.writeAuth(ctx, `UPDATE system_auth.roles SET can_login = false, is_superuser = false WHERE role = ?`, role)
+}
+
+// DeleteMembership is REVOKE parent FROM role, as rows.
+func (c *Conn) DeleteMembership(ctx context.Context, role, parent string) error {
+	if err := c.writeAuth(ctx, `UPDATE system_auth.roles SET member_of = member_of - ? WHERE role = ?`, []string{parent}, role); err != nil {
+		return err
+	}
+	if parent == "" { // no partition has an empty key
+		return nil
+	}
+	return c.writeAuth(ctx, `DELETE FROM system_auth.role_members WHERE role = ? AND member = ?`, parent, role)
+}
+
+// DeleteIdentity is DROP IDENTITY, as a row.
+func (c *Conn) DeleteIdentity(ctx context.Context, identity string) error {
+	return c.writeAuth(ctx, `DELETE FROM system_auth.identity_to_role WHERE identity = ?`, identity)
+}
+
 func (c *Conn) writeAuth(ctx context.Context, cql string, values ...any) error {
 	return c.explain(c.session.Query(cql, values...).Consistency(gocql.EachQuorum).ExecContext(ctx))
 }

@@ -24,14 +24,14 @@ func (p *planner) revokeFromCreators(declared map[string]map[string][]string) {
 				continue
 			}
 			held := p.Permissions[login][resource]
-			taken := sorted(without(held, p.lacks(p.Manager, held, resource)))
-			if len(taken) == 0 || !p.mayGrant(taken, resource) {
+			taken := p.passable(held, resource)
+			if len(taken) == 0 || !p.mayPass(taken, resource) {
 				continue
 			}
 
 			cql := "REVOKE " + permissionsOn(taken, resource) + " FROM " + Quote(login)
 			p.Statements = slices.Insert(p.Statements, at, RoleStatement{Role: p.Statements[at].Role, Text: cql, CQL: cql, Effect: Takes,
-				takes: map[string][]string{resource: taken}})
+				BySuperuser: !p.managerMayPass(taken, resource), takes: map[string][]string{resource: taken}})
 			p.setPermissions(login, resource, without(held, taken))
 		}
 	}

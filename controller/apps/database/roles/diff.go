@@ -13,6 +13,8 @@ type RoleStatement struct {
 	Text   string `json:"statement"`
 	CQL    string `json:"-"`
 	Effect Effect `json:"-"`
+	// BySuperuser is set if the controllers' own role lacks a permission for the statement.
+	BySuperuser bool `json:"-"`
 
 	// takes holds the permissions that the role and its members no longer get in this way.
 	takes map[string][]string
@@ -131,6 +133,16 @@ func (p *planner) permitted(role string, permissions []string, resource string) 
 	return len(missing) == 0
 }
 
+// permittedToPass is permitted for a GRANT or REVOKE of permissions.
+func (p *planner) permittedToPass(role string, permissions []string, resource string) bool {
+	return p.superuserMayPass(resource) || p.permitted(role, withAuthorize(permissions), resource)
+}
+
+// chooseSender must follow the statement that grants or revokes these permissions.
+func (p *planner) chooseSender(permissions []string, resource string) {
+	p.Statements[len(p.Statements)-1].BySuperuser = !p.managerMayPass(permissions, resource)
+}
+
 func (p *planner) drop(name string) {
 	if _, exists := p.Roles[name]; !exists {
 		p.dropIdentities(name, nil, Takes)
@@ -139,7 +151,7 @@ func (p *planner) drop(name string) {
 	held := p.before.held(name)
 	// DROP ROLE leaves the role's own memberships in system_auth.role_members, which would grow with every bundle.
 	for _, parent := range p.Roles[name].MemberOf {
-		if _, exists := p.Roles[parent]; exists && p.mayGrant(nil, roleResource(parent)) {
+		if _, exists := p.Roles[parent]; exists && p.managerMayPass(nil, roleResource(parent)) {
 			p.take(name, "REVOKE "+Quote(parent)+" FROM "+Quote(name), held)
 		}
 	}

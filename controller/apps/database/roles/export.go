@@ -14,17 +14,9 @@ import (
 func (r *Ring) Export() (specs []Spec, omitted []RoleProblem, err error) {
 	identities := r.IdentitiesByRole()
 	for _, name := range slices.Sorted(maps.Keys(r.Roles)) {
-		limits, err := r.LimitsOf(name)
+		s, err := r.specOf(name, identities[name])
 		if err != nil {
 			return nil, nil, err
-		}
-		s := Spec{Name: name, Login: r.Roles[name].Login, Identities: identities[name], MemberOf: r.Roles[name].MemberOf,
-			Datacenters: limits.Datacenters, Networks: limits.Networks}
-		for resource, permissions := range r.Permissions[name] {
-			if g, named := grantOn(resource); named && !r.createdItself(name, resource) {
-				g.Permissions = permissions
-				s.Grants = append(s.Grants, g)
-			}
 		}
 		var problems config.Problems
 		if s.Check(&problems, "role"); len(problems.List()) > 0 {
@@ -41,6 +33,30 @@ func (r *Ring) Export() (specs []Spec, omitted []RoleProblem, err error) {
 		specs, omitted = slices.DeleteFunc(specs, func(s Spec) bool { return s.Name == p.Role }), append(omitted, p)
 	}
 	return specs, omitted, nil
+}
+
+// SpecOf returns the declaration that a role of the ring meets.
+func (r *Ring) SpecOf(name string) (Spec, error) {
+	s, err := r.specOf(name, r.IdentitiesByRole()[name])
+	s.Check(&config.Problems{}, "role") // for the normal form; a request that declares it reports problems
+	return s, err
+}
+
+func (r *Ring) specOf(name string, identities []string) (Spec, error) {
+	limits, err := r.LimitsOf(name)
+	if err != nil {
+		return Spec{}, err
+	}
+
+	s := Spec{Name: name, Login: r.Roles[name].Login, Identities: identities, MemberOf: r.Roles[name].MemberOf,
+		Datacenters: limits.Datacenters, Networks: limits.Networks}
+	for resource, permissions := range r.Permissions[name] {
+		if g, named := grantOn(resource); named && !r.createdItself(name, resource) {
+			g.Permissions = permissions
+			s.Grants = append(s.Grants, g)
+		}
+	}
+	return s, nil
 }
 
 // YAML returns the text of a file, below one comment for each note. A note must be one line.

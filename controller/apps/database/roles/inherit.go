@@ -56,37 +56,65 @@ func (r *Ring) AlterLimits(role string, want Limits) string {
 	return "ALTER ROLE " + Quote(role) + " WITH " + strings.Join(options, " AND ")
 }
 
-// Handover passes on the permissions that a login got by creating a keyspace or table.
+// Handover passes on the permissions that a login got by creating a keyspace, table or function.
 type Handover struct {
 	CQL string
-	// Possible is false if only a superuser can run the statement.
-	Possible bool
+	// Possible is false if only a person can run the statement. BySuperuser is as in RoleStatement.
+	Possible, BySuperuser bool
 }
 
 // Handovers gives what a login created to its application's role, if that role could have created it. Other roles may be
 // shared with other applications, so the heirs are then the bundle's other logins.
 func (r *Ring) Handovers(login, application string, siblings []string) (out []Handover) {
 	for _, resource := range slices.Sorted(maps.Keys(r.Permissions[login])) {
-		levels := lineage(resource)
-		if !isData(resource) || !r.Resources[resource] || !r.createdItself(login, resource) ||
-			len(levels) > 2 && r.createdItself(login, levels[2]) { // the keyspace covers its tables
+		if !r.needsHandover(login, resource) {
 			continue
 		}
+
 		heirs := siblings
-		if slices.Contains(r.Roles[login].MemberOf, application) && len(r.lacks(application, []string{"CREATE"}, levels[1])) == 0 {
-			heirs = []string{application}
+		if heir := r.applicationRole(login, application); heir != "" && r.mayCreate(heir, resource) {
+			heirs = []string{heir}
 		}
+
 		// A plan recognises only the whole set as a creator's, and would revoke a part. The masking permissions are optional.
 		whole, held := applicable(resource, false), sorted(r.Permissions[login][resource])
-		possible := len(r.lacks(r.Manager, whole, resource)) == 0
+		possible := r.mayPass(whole, resource)
 		if possible {
-			held = without(held, r.lacks(r.Manager, held, resource))
+			held = r.passable(held, resource)
 		}
 		for _, heir := range heirs {
 			if len(r.lacks(heir, whole, resource)) > 0 {
-				out = append(out, Handover{grantCQL(held, resource, heir), possible})
+				out = append(out, Handover{grantCQL(held, resource, heir), possible, possible && !r.managerMayPass(held, resource)})
 			}
 		}
 	}
 	return out
+}
+
+// needsHandover reports whether a login has created a resource that exists, and that no other of its creations covers.
+func (r *Ring) needsHandover(login, resource string) bool {
+	g, isNamed := grantOn(resource)
+	if !isNamed || g.MBean != "" {
+		return false
+	}
+	if !r.has(g) || !r.createdItself(login, resource) {
+		return false
+	}
+
+	if !isData(resource) {
+		return r.superuserMayPass(resource) // otherwise each new keyspace would ask a person for its functions
+	}
+	return g.Table == "" || !r.createdItself(login, DataResource(g.Keyspace, ""))
+}
+
+// applicationRole returns the parent of a bundle's login that stands for its application, or "". A role from `csm cluster secure` may
+// have a name that is no application's ID. It is then the only parent, and can log in itself.
+func (r *Ring) applicationRole(login, application string) string {
+	switch parents := r.Roles[login].MemberOf; {
+	case slices.Contains(parents, application):
+		return application
+	case len(parents) == 1 && r.Roles[parents[0]].Login && r.Owns(parents[0]):
+		return parents[0]
+	}
+	return ""
 }

@@ -78,7 +78,7 @@ func (p *planner) bridge(role string, between *Ring) {
 		gap := without(between.lacks(role, held[resource], resource), []string{"AUTHORIZE"})
 		switch _, named := grantOn(resource); {
 		case len(gap) == 0:
-		case named && p.mayGrant(gap, resource):
+		case named && isData(resource) && p.mayPass(gap, resource), named && p.managerMayPass(gap, resource):
 			p.grant(role, gap, resource)
 		default:
 			p.gaps[role] = append(p.gaps[role], permissionsOn(gap, resource))

@@ -14,6 +14,10 @@ type Ring struct {
 	Version5 bool
 	// Authorizer is set if the ring enforces permissions.
 	Authorizer bool
+	// TakesPasswords is set if each client logs in by its password. Otherwise a certificate may decide, or nothing.
+	TakesPasswords bool
+	// HasSuperuser is set if CSM can log in as its own superuser.
+	HasSuperuser bool
 	// CacheTime is how long the node that was read may act on earlier roles and permissions.
 	CacheTime time.Duration
 	Roles     map[string]Actual

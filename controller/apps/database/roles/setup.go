@@ -120,7 +120,7 @@ func (r *Ring) CheckKeepsLogin(s Spec) error {
 		return nil
 	}
 	return fault.New(fault.Refused, "role-impossible", "the cluster has the role %q already, and its clients would lose their login", s.Name).
-		Do("for a bundle with its present access, run `csm app create %s`; to narrow that access, use `csm db observe`", s.Name)
+		Do("change it in place of creating it; `csm db check` makes a new role appear in `csm db roles`")
 }
 
 var systemKeyspaces = []string{"system", "system_accord", "system_accord_debug", "system_auth", "system_cluster_metadata",

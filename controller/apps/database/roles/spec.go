@@ -21,7 +21,7 @@ import (
 const (
 	maxName     = 128
 	maxIdentity = 512
-	maxItems    = 100
+	maxItems    = 400
 )
 
 // Spec is a role as users declare it.
@@ -50,6 +50,8 @@ type Role struct {
 	Groups []string `json:"groups,omitempty"`
 	// Adopted is set if the ring had the role first. CSM need not own it while it is as declared.
 	Adopted bool `json:"adopted,omitempty"`
+	// DeclaresFunctions is set if the declaration began with all that the role had, so that no grant on functions is an older one by hand.
+	DeclaresFunctions bool `json:"declaresFunctions,omitempty"`
 	// HandBack is set if CSM gives up the role and leaves it as it is.
 	HandBack bool `json:"handBack,omitempty"`
 }
