@@ -108,7 +108,7 @@ func (r *reader) applicationsAsPeers() {
 	f := Finding{Code: "internode-accepts-applications", Severity: Warning, Line: server.Line,
 		Message: fmt.Sprintf("port %d accepts the certificate of an application as that of a node, if a trusted CA issued it",
 			r.inst.StoragePort),
-		Remedy: "run `csm cluster secure --add nodes-only` (docs/guides/doors.md). Without CSM, list the nodes in " + mutualTLSInternode +
+		Remedy: "run `csm cluster secure` (docs/guides/doors.md). Without CSM, list the nodes in " + mutualTLSInternode +
 			", or give applications a CA of their own that only the CQL port trusts"}
 	if server.EndpointVerification {
 		f.Message += " and it names the application's address"
@@ -119,16 +119,33 @@ func (r *reader) applicationsAsPeers() {
 	r.add(f)
 }
 
-// applicationsHaveOwnCA reports whether the CQL port trusts a CA that the internode port does not.
+// applicationsHaveOwnCA reports whether the CQL port trusts a CA that the internode port does not. That is not enough once a CA of
+// CSM signs for the internode port, because it also signs bundles.
 func (r *reader) applicationsHaveOwnCA() bool {
 	internode, client := r.inst.Store(StoreInternode), r.inst.Store(StoreClient)
 	if internode == nil || client == nil || client.TrustUnused {
 		return false
 	}
+	if internode.hasNodeIdentity() {
+		return false
+	}
+
 	forNodes := internode.anchors()
 	return len(forNodes) > 0 && slices.ContainsFunc(client.anchors(), func(c *x509.Certificate) bool {
 		return !slices.ContainsFunc(forNodes, c.Equal)
 	})
+}
+
+// hasNodeIdentity reports whether CSM has issued the certificate of the keystore.
+func (s *Store) hasNodeIdentity() bool {
+	data, _ := readBounded(s.KeystorePath) // a store that cannot be read has a finding of its own
+	keys, err := keystore.DecodeKeyStore(s.Format, data, s.KeystorePassword)
+	if err != nil {
+		return false
+	}
+
+	id, err := identity.Parse(PeerIdentity(keys.Chain[0]))
+	return err == nil && id.Kind == identity.Node
 }
 
 // anchors are those of the truststore; none if it cannot be read.

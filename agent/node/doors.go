@@ -61,6 +61,7 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 			Closed: tlschange.ResistsQuantum(f.InternodeGroup) && tlschange.ResistsQuantum(f.CqlGroup)},
 		{Name: tlschange.JMXLogin, Obstacle: n.whyNoJMXLogin()},
 		{Name: tlschange.RestorePort, Obstacle: whyNoRestorePort(inst)},
+		{Name: tlschange.Endpoints}, // tells the controllers that this agent tries endpoints and jmx-login
 	}
 	for _, d := range f.Doors {
 		d.Obstacle = clip.Bytes(d.Obstacle, maxObstacle)

@@ -141,7 +141,7 @@ func orderRequest(key crypto.Signer, g *agentv1.Signing) ([]byte, error) {
 func (n *Node) useOrdered(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, p *install.Plan) error {
 	if s.Company == "" {
 		return fault.New(fault.Refused, "store-shared", "store %s also serves the internode port, so no other CA may sign for it", s.Name).
-			Do("run `csm cluster secure --add nodes-only`")
+			Do("run `csm cluster secure`")
 	}
 	chain, err := certificate.ParseChain(t.Signing.Chain)
 	if err != nil {

@@ -47,8 +47,34 @@ func (r *Round) tryOutsider(ctx context.Context) Outcome {
 	if own := offer(r.Certificate(port.Kind)); !own.Accepted {
 		return Outcome{Detail: "the port does not accept the node's own certificate: " + own.Detail}
 	}
+	return judgeRefusal(offer(outsider))
+}
 
-	switch answer := offer(outsider); {
+// tryOtherAddress offers the internode port the node's own certificate, from an address of this host that it does not name.
+func (r *Round) tryOtherAddress(ctx context.Context) Outcome {
+	port := r.InternodePort()
+	request := proof.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port, Local: port.Address, Certificate: r.Certificate(port.Kind)}
+	if request.Certificate == nil {
+		return Outcome{Detail: "the internode port has no certificate to try"}
+	}
+
+	own := proof.Probe(ctx, request)
+	if !own.Accepted {
+		return Outcome{Detail: "the port does not accept the node's own certificate: " + own.Detail}
+	}
+
+	request.Local = netip.MustParseAddr(SourceAddress)
+	if port.Address.Unmap().Is6() {
+		request.Local = netip.IPv6Loopback()
+	}
+	if own.Chain[0].VerifyHostname(request.Local.String()) == nil {
+		return Outcome{Detail: "the certificate names " + request.Local.String() + ", so the agent has no other address to try from"}
+	}
+	return judgeRefusal(proof.Probe(ctx, request))
+}
+
+func judgeRefusal(answer proof.Result) Outcome {
+	switch {
 	case answer.Accepted:
 		return lost
 	case answer.Verdict != agentv1.Verdict_VERDICT_REFUSED:
@@ -98,6 +124,17 @@ func (r *Round) tryJMX(ctx context.Context) Outcome {
 		return Outcome{Detail: err.Error()}
 	}
 	return tryJMXLogin(ctx, host, r.JMX.Port)
+}
+
+// tryLocalJMX connects without a login to the address on which JMX listens whether it is local or remote.
+func (r *Round) tryLocalJMX(ctx context.Context) Outcome {
+	if r.JMX.Port == 0 {
+		return Outcome{Detail: "the agent cannot see the settings of JMX"}
+	}
+	if !r.JMX.Login {
+		return lost
+	}
+	return tryJMXLogin(ctx, netip.AddrFrom4([4]byte{127, 0, 0, 1}), r.JMX.Port)
 }
 
 func tryJMXLogin(ctx context.Context, host netip.Addr, port uint16) Outcome {

@@ -52,6 +52,10 @@ func (r *Round) Try(ctx context.Context, protection string) Outcome {
 		return judgeClientAuth(r.probe(ctx, r.CQLPort()))
 	case tlschange.NodesOnly:
 		return r.tryOutsider(ctx)
+	case tlschange.Endpoints:
+		return r.tryOtherAddress(ctx)
+	case tlschange.JMXLogin:
+		return r.tryLocalJMX(ctx)
 	case tlschange.JMXClosed:
 		return r.tryJMX(ctx)
 	case tlschange.PostQuantum:

@@ -180,6 +180,26 @@ func (f Facts) addAttempts(attempts []*agentv1.ProtectionProof) {
 	}
 }
 
+// acceptsApplications reports whether the internode port takes the certificate of an application. An attempt outweighs the running
+// settings, and those outweigh the agent's finding, which comes from the files.
+func acceptsApplications(i *agentv1.InstanceFacts) (accepts, known bool) {
+	m := i.GetMigration()
+	for _, p := range m.GetProofs().GetProofs() {
+		if p.Name == tlschange.NodesOnly && p.Result != agentv1.ProtectionResult_PROTECTION_RESULT_UNSPECIFIED {
+			return p.Result == agentv1.ProtectionResult_PROTECTION_RESULT_LOST, true
+		}
+	}
+
+	isClosed := func(d *agentv1.Door) bool { return d.Name == tlschange.NodesOnly && d.Closed }
+	if slices.ContainsFunc(m.GetDoors().GetDoors(), isClosed) {
+		return false, true
+	}
+
+	awaitsRestart := m.GetRunning() != nil && m.GetRunning().GetPeerTrust() < m.GetFile().GetPeerTrust()
+	isOpen := func(f *agentv1.Finding) bool { return f.Code == "internode-accepts-applications" }
+	return awaitsRestart || slices.ContainsFunc(i.GetFindings(), isOpen), i.GetInternode() != nil || m.GetDoors() != nil
+}
+
 // LetsAnyoneIn reports whether a node is known to give its data to a client with neither a login nor a certificate.
 func (f Facts) LetsAnyoneIn() bool {
 	acceptsPlaintext := f["client_encryption"] == false || f["client_optional"] == true

@@ -118,6 +118,15 @@ var Rules = []*Rule{
 		Examine: Guidance{Topic: "internode settings", Command: secure, Follows: []string{"node-internode-encrypted"},
 			Fix: "server_encryption_options: {require_client_auth: true}"}},
 
+	{ID: "node-internode-nodes-only", Subject: node, Severity: High,
+		Title:   "The internode port accepts only the certificates of nodes",
+		Problem: "An application's certificate opens the internode port, which gives all data without a login",
+		Advice:  "Run `csm cluster secure`. It gives the internode port a CA that signs only for the cluster's nodes.",
+		Needs:   []Need{isOff("internode_accepts_applications")},
+		Observe: acceptsApplications,
+		Examine: Guidance{Topic: "peers of the internode port", Command: secure, Staged: true,
+			Fix: "in server_encryption_options, trust only a CA that signs for this cluster's nodes and for nothing else"}},
+
 	{ID: "node-jmx-protected", Subject: node, Severity: High,
 		Title:   "JMX is local, or encrypted and authenticated",
 		Problem: "Remote JMX lacks encryption or authentication",

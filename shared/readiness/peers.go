@@ -32,7 +32,7 @@ func (j *judge) siblings(s *agentv1.StoreFacts, leaf *Found) {
 		if root := j.ring.certificates[[sha256.Size]byte(sum)]; root != nil && !slices.Contains(root.X.Subject.Organization, "Cassandra Security Manager") {
 			j.add(Concern{Severity: Warning, Code: "internode-accepts-siblings", Store: s.Store, Evidence: certificate.Subject(root.X),
 				Message: "the internode port accepts the certificates of every CA under your company's root, and asks for no login",
-				Remedy:  "run `csm cluster secure --add nodes-only`"})
+				Remedy:  "run `csm cluster secure`"})
 		}
 	}
 }

@@ -15,6 +15,7 @@ const (
 	PermissionsChecked    = "permissions"
 	AuditLogOn            = "audit-log"
 	NodesOnly             = "nodes-only"
+	Endpoints             = "endpoints"
 	JMXClosed             = "jmx"
 	PostQuantum           = "post-quantum"
 	// These two are in system_auth, so no setting shows them.
@@ -40,6 +41,8 @@ type Protection struct {
 
 	// IsOptional means that a cluster can be safe without it. IsDoor means that not every node can have it.
 	IsOptional, IsDoor bool
+	// IsExtra means that a cluster has it only if a run has chosen it. No view names it otherwise.
+	IsExtra bool
 	// IsLive means that a node can lose it without a restart.
 	IsLive bool
 	// TryEvery is how often an agent tries it. It is zero if an agent cannot.
@@ -134,7 +137,7 @@ var AllProtections = []Protection{{
 }, {
 	Name: NodesOnly, Title: "only nodes on the internode port", Needs: InternodeCertificates,
 	Loss: "accepts other certificates than its nodes' on the internode port", Proof: "refused the CA of applications on the internode port",
-	Exposure: exposesToClients, IsOptional: true, IsDoor: true, TryEvery: tryRarely,
+	Exposure: exposesToClients, IsDoor: true, TryEvery: tryRarely,
 	has: func(s Settings) (bool, bool) {
 		return s.Internode.requiresCertificates() && s.Internode.Peers == OnlyPeerCA, true
 	},
@@ -155,6 +158,20 @@ var AllProtections = []Protection{{
 	raise: func(s *Settings, _ Settings) { s.JVM.PostQuantum = true },
 }, {
 	Name: RoleReplicas, Title: "replicas of roles", Needs: LoginsRequired,
+}, {
+	Name: Endpoints, Title: "addresses of nodes", Needs: InternodeCertificates,
+	Loss: "accepts a node's certificate from any address", Proof: "refused a node's certificate from another address",
+	IsOptional: true, IsExtra: true, TryEvery: tryRarely,
+	has: func(s Settings) (bool, bool) {
+		return s.Internode.requiresCertificates() && s.Internode.VerifyEndpoints, true
+	},
+	raise: func(s *Settings, _ Settings) { s.Internode.VerifyEndpoints = true },
+}, {
+	Name: JMXLogin, Title: "a login for JMX",
+	Loss: "runs without CSM's login for JMX", Proof: "refused local JMX without a login",
+	IsOptional: true, IsExtra: true, TryEvery: tryRarely,
+	has:   func(s Settings) (bool, bool) { return s.JVM.JMXLogin, true },
+	raise: func(s *Settings, _ Settings) { s.JVM.JMXLogin = true },
 }}
 
 // SettingProtections lists the protections that cassandra.yaml and EnvFile decide.
@@ -190,12 +207,12 @@ func (p *Protection) TopKeys() (keys []string) {
 	return append(keys, p.Keys...)
 }
 
-// Secured returns the settings of a new ring that has all protections but these.
+// Secured returns the settings of a new ring that has all protections but these and the extras.
 func Secured(without ...string) Settings {
 	s, model := Shipped(), Settings{Authenticator: Passwords, Access: Access{Authorizer: Permissions}}
 	for _, name := range SettingProtections {
-		if !slices.Contains(without, name) {
-			ProtectionNamed(name).raise(&s, model)
+		if p := ProtectionNamed(name); !p.IsExtra && !slices.Contains(without, name) {
+			p.raise(&s, model)
 		}
 	}
 	return s

@@ -32,8 +32,14 @@ func TestEachProtectionIsDeclaredWhole(t *testing.T) {
 			continue
 		}
 
-		if has, _ := Secured().Has(p.Name); !has {
-			t.Errorf("a secured ring lacks %s", p.Name)
+		if has, _ := Secured().Has(p.Name); has == p.IsExtra {
+			t.Errorf("a secured ring has %s: got %t, want %t", p.Name, has, !p.IsExtra)
+		}
+
+		model := Secured()
+		p.raise(&model, model)
+		if has, _ := Secured(p.Name).Raised([]string{p.Name}, model).Has(p.Name); !has {
+			t.Errorf("a repair does not bring back %s", p.Name)
 		}
 		if has, _ := Secured(p.Name).Has(p.Name); has {
 			t.Errorf("a ring that is secured without %s has it", p.Name)

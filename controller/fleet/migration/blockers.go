@@ -112,7 +112,6 @@ func (d *draft) whyNoStages(m *member) (code, message, remedy string) {
 	n, roleStages := d.node(m.node), d.roleStages()
 	skip := "leave out the stages that write roles: --skip " + strings.Join(roleStages, ",")
 	version, known := release.Parse(n.Version)
-	isForeign := slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Theirs })
 	needsOurs := !slices.Contains(d.Spec.Skip, StageCertificates) && (len(d.required) == 0 || d.changesSettings())
 
 	switch file := fileSettings(n); {
@@ -120,7 +119,7 @@ func (d *draft) whyNoStages(m *member) (code, message, remedy string) {
 		return "agent", "its agent is too old to turn on logins", "upgrade the agent"
 	case !m.Weakened && !d.isDown(m.node) && !runningSettings(n).Access.Known():
 		return "node-problem", "its running authorizer is unknown", "restart the node"
-	case isForeign && needsOurs:
+	case servesOtherCA(*n) && needsOurs:
 		return "not-adopted", "it has a certificate of another CA", "run `csm cluster adopt " + resource.Last(d.Spec.Cluster) + "` first"
 	case len(roleStages) == 0:
 	case file.HasLogins() && file.Authenticator != tlschange.Passwords:
@@ -177,7 +176,7 @@ func (d *draft) sharedStore() []Reason {
 		return nil
 	}
 
-	return []Reason{{Code: "cql-store-shared", Remedy: "run `csm cluster secure " + resource.Last(d.Spec.Cluster) + " --add nodes-only`",
+	return []Reason{{Code: "cql-store-shared", Remedy: "run `csm cluster secure " + resource.Last(d.Spec.Cluster) + "` with the stage nodes-only",
 		Message: "without the stage nodes-only both ports share a keystore, so clients would get certificates of CSM, not of " + resource.Last(d.signer)}}
 }
 

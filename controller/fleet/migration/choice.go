@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -180,21 +179,4 @@ func (d *draft) obstacleOf(x *stage) string {
 		return "it needs the stage " + x.needs[at]
 	}
 	return x.obstacle(d)
-}
-
-func usesPeerCA(m *member) bool { return m.Origin.Internode.Peers != tlschange.NoPeerCA }
-
-func (d *draft) whyNoPeerCA() string {
-	if slices.ContainsFunc(d.nodes, protection.IsAdopting) {
-		return protection.FinishAdoption(d.Spec.Cluster)
-	}
-	return d.cluster.Obstacle(tlschange.NodesOnly)
-}
-
-// peerCAIsFree reports whether the peer CA comes with a pass that the run has anyway. Links that use TLS need three.
-func (d *draft) peerCAIsFree() bool {
-	if !d.usesTLSLinks() {
-		return d.needsPass(tlschange.Accept)
-	}
-	return d.Secure.Alone && d.needsPass(tlschange.Require)
 }

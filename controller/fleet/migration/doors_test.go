@@ -52,11 +52,11 @@ func TestAStockRingClosesItsDoorsInTheSamePasses(t *testing.T) {
 	r.allRun(allClosed())
 }
 
-func TestARingWithTLSIsOnlyOfferedTheDoorsAndNeverSplits(t *testing.T) {
+func TestARingWithTLSGetsThePeerCAUnaskedAndNeverSplits(t *testing.T) {
 	origin := stock.After(tlschange.Require, false)
 	r := withDoors(t, origin)
-	if p := r.plan().Secure; p.Restarts != 0 || strings.Count(strings.Join(p.Warnings, " "), "--add") != 4 {
-		t.Fatalf("got %d restarts and %q, want none and four offers", p.Restarts, p.Warnings)
+	if p := r.plan(); p.Secure.Restarts != 9 || stageState(p, tlschange.NodesOnly) != "pending" {
+		t.Fatalf("got %d restarts and the stages %v, want three passes with nodes-only", p.Secure.Restarts, p.Secure.Stages)
 	}
 
 	linkedUntil := func(state string) {
@@ -67,10 +67,19 @@ func TestARingWithTLSIsOnlyOfferedTheDoorsAndNeverSplits(t *testing.T) {
 			}
 		}
 	}
-	r.spec.Add = append([]string{"endpoints"}, protection.Doors...)
+	r.spec.Add = []string{tlschange.Endpoints}
 	r.start()
 	linkedUntil(migration.Done)
 	r.allRun(allClosed())
+
+	n2 := r.nodes[1]
+	n2.file.Internode.VerifyEndpoints, n2.running.Internode.VerifyEndpoints = false, false
+	r.turn()
+	if p := r.plan(); len(p.Passes) != 1 || p.Passes[0].Number != 0 || len(p.Passes[0].Nodes) != 1 {
+		t.Errorf("got the passes %+v, want one that restores endpoints on n2", p.Passes)
+	}
+	n2.file.Internode.VerifyEndpoints, n2.running.Internode.VerifyEndpoints = true, true
+	r.turn()
 
 	r.must(r.set(migration.Back, nil, nil))
 	linkedUntil(migration.RolledBack)

@@ -181,6 +181,7 @@ func (d *draft) resolve(s Spec) {
 		d.markWeakened(d.facts)
 		d.chooseStages()
 		d.placeStages(d.facts)
+		d.Secure.EndsAdoption = d.mustEndAdoption()
 		d.Secure.ThroughAgents = d.needsRelays() && d.whyNoRelays(d.facts) == ""
 	}
 	d.blockers = d.startBlockers()

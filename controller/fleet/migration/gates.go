@@ -51,6 +51,7 @@ var gates = []gate{
 	{at: beforeRestart, judge: step.weakerFiles},
 
 	// Their links.
+	{at: beforePass, judge: step.unfinishedAdoption},
 	{at: beforePass, judge: step.failedHandshakes},
 	{at: beforePass, judge: step.unknownLinks},
 	{at: beforePass | beforeRestart | beforePatch, judge: step.plaintextLinks, added: beforeRestart | beforePatch},

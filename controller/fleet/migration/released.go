@@ -41,7 +41,7 @@ const (
 type rules struct {
 	checksPeers, secures, keepsProtections, seesAuthReads, sparesRing, patchesPods, judgesEachRestart bool
 
-	bearsRepairs, watchesTogether, restartsRacks, asksRing bool
+	bearsRepairs, watchesTogether, restartsRacks, asksRing, isRelease13 bool
 
 	// hidden are the options whose numbers are not in force.
 	hidden []tlschange.Option
@@ -51,7 +51,7 @@ func readRules(ctx context.Context, q state.Querier) (r rules, err error) {
 	for number, isInForce := range map[int]*bool{schemaPeerGates: &r.checksPeers, schemaSecure: &r.secures, protection.Schema: &r.keepsProtections,
 		schemaLocalLogins: &r.seesAuthReads, ring.SchemaChanges: &r.sparesRing, schemaPatches: &r.patchesPods, schemaEachRestart: &r.judgesEachRestart,
 		ring.SchemaRepairs: &r.bearsRepairs, schemaOneWatch: &r.watchesTogether, schemaRacks: &r.restartsRacks,
-		state.Release12: &r.asksRing} {
+		state.Release12: &r.asksRing, state.Release13: &r.isRelease13} {
 		if *isInForce, err = state.InForce(ctx, q, number); err != nil {
 			return r, fmt.Errorf("read the schema: %w", err)
 		}

@@ -105,6 +105,8 @@ type securing struct {
 	Stepwise bool `json:",omitempty"`
 	// ThroughAgents is true if the controllers reach the nodes without TLS through their agents, so that the roles come first.
 	ThroughAgents bool `json:",omitempty"`
+	// EndsAdoption is true if the take-over must be retired before the first pass. Package nodetarget reads it by this name.
+	EndsAdoption bool `json:",omitempty"`
 	// StoragePort is the internode port of all nodes, if the run has the stage restore-port.
 	StoragePort string `json:",omitempty"`
 	// Created and Covered are as in RecordMigrationRoles.

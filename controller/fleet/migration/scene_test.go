@@ -46,7 +46,7 @@ func newScene(goal string, level int, racks string) *scene {
 	s.facts = facts{now: now, index: 9, width: ring.RackWidth, frozen: map[string]string{}, datacenterSizes: map[string]int{},
 		byName: map[string]*move.Standing{}, clients: func() ring.SeenClients { return *s.seen },
 		rules: rules{checksPeers: true, keepsProtections: true, sparesRing: true, patchesPods: true, judgesEachRestart: true,
-			bearsRepairs: true, watchesTogether: true, restartsRacks: true, asksRing: true}}
+			bearsRepairs: true, watchesTogether: true, restartsRacks: true, asksRing: true, isRelease13: true}}
 	s.Progress, s.Asked, s.Listed, s.Watched = s.ago(5*time.Minute), s.ago(0), s.ago(0), s.ago(2*time.Hour)
 	if goal == Secure {
 		s.Secure = &securing{RolesWritten: true}

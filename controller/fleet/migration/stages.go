@@ -17,7 +17,7 @@ const (
 	StagePermissions  = "permissions"
 	StageAudit        = "audit"
 	StageRetire       = "retire"
-	StageEndpoints    = "endpoints"
+	StageEndpoints    = tlschange.Endpoints
 	StageLocalLogins  = "local-logins"
 
 	StageClientCertificates = tlschange.ClientCertificates
@@ -37,7 +37,7 @@ type stage struct {
 
 	// obstacle makes the stage optional: a run has it only in Spec.Doors. It says why the ring cannot have the stage, or returns "".
 	obstacle func(*draft) string
-	// isDefault reports whether a run has an optional stage without --add. It must cost no restart, and cut off no known user.
+	// isDefault reports whether a run has an optional stage without --add. It must cut off no known user.
 	isDefault func(*draft) bool
 	// isRare leaves an optional stage out of the lists of a run that does not have it.
 	isRare bool
@@ -140,11 +140,11 @@ func init() {
 		title:       "let the internode port trust only a CA of this cluster's nodes",
 		needs:       []string{StageEncryption},
 		obstacle:    (*draft).whyNoPeerCA,
-		isDefault:   (*draft).peerCAIsFree,
+		isDefault:   func(*draft) bool { return true }, // the port has no login, so this is worth three restarts
 		set:         (*run).withPeerCA,
 		shownBy:     func(s settings) bool { return s.Internode.Peers == tlschange.OnlyPeerCA },
 		protections: []string{tlschange.NodesOnly},
-		warn:        (*draft).warnOfLoaders,
+		warn:        (*draft).warnOfPeerCA,
 	}, {
 		name:      StageEndpoints,
 		title:     "compare each node's address with its certificate",
@@ -155,18 +155,20 @@ func init() {
 			s.Internode.VerifyEndpoints = s.Internode.VerifyEndpoints || r.hasFinalStores(level)
 			return s
 		},
-		shownBy: func(s settings) bool { return s.Internode.VerifyEndpoints },
-		warn:    (*draft).warnOfNewAddresses,
+		shownBy:     func(s settings) bool { return s.Internode.VerifyEndpoints },
+		protections: []string{tlschange.Endpoints},
+		warn:        (*draft).warnOfNewAddresses,
 	}, {
-		name:      tlschange.JMXLogin,
-		title:     "make JMX ask for a login, and give one to the agents and to the tools' files",
-		needs:     []string{StageLogins},
-		obstacle:  (*draft).whyNoJMXLogin,
-		isDefault: func(*draft) bool { return false }, // each call of nodetool then needs the login
-		isRare:    true,
-		set:       inLastPass(func(s *settings) { s.JVM.JMXLogin = true }),
-		shownBy:   func(s settings) bool { return s.JVM.JMXLogin },
-		warn:      (*draft).warnOfJMXLogin,
+		name:        tlschange.JMXLogin,
+		title:       "make JMX ask for a login, and give one to the agents and to the tools' files",
+		needs:       []string{StageLogins},
+		obstacle:    (*draft).whyNoJMXLogin,
+		isDefault:   func(*draft) bool { return false }, // each call of nodetool then needs the login
+		isRare:      true,
+		set:         inLastPass(func(s *settings) { s.JVM.JMXLogin = true }),
+		shownBy:     func(s settings) bool { return s.JVM.JMXLogin },
+		protections: []string{tlschange.JMXLogin},
+		warn:        (*draft).warnOfJMXLogin,
 	}, {
 		name:        tlschange.JMXClosed,
 		title:       "keep JMX local, unless it asks for a login",

@@ -27,6 +27,9 @@ type Cluster struct {
 	// Nodes have an agent. A released cluster has none.
 	Nodes []Node
 	Now   time.Time
+
+	// isBefore13 is true until state.Release13 is in force. Only ReadCluster sets it.
+	isBefore13 bool
 }
 
 // Node is what an agent last reported.
@@ -39,8 +42,6 @@ type Node struct {
 	Datacenter     string
 	DatacenterSize int
 
-	// isAdopting is true until the node has given up the certificates of another CA. Only ReadCluster sets it.
-	isAdopting bool
 	// judged has a finding for each of rules, once Prejudge was called.
 	judged []finding
 }
@@ -51,6 +52,12 @@ func ReadCluster(ctx context.Context, q state.Querier, name string, now time.Tim
 	if c.Declared, err = Read(ctx, q, name); err != nil {
 		return c, err
 	}
+
+	is13, err := state.InForce(ctx, q, state.Release13)
+	if err != nil {
+		return c, fmt.Errorf("read the schema: %w", err)
+	}
+	c.isBefore13 = !is13
 
 	life, err := trust.LifecycleOf(ctx, q, name)
 	if err != nil || life.Released > 0 {
@@ -63,13 +70,22 @@ func ReadCluster(ctx context.Context, q state.Querier, name string, now time.Tim
 	}
 	nodes = slices.DeleteFunc(nodes, func(n move.Standing) bool { return n.Incarnation == 0 || n.Agent == record.Revoked })
 
-	return NewCluster(name, c.Declared, nodesOf(nodes), now), nil
+	c.Nodes = NewCluster(name, c.Declared, nodesOf(nodes), now).Nodes
+	return c, nil
+}
+
+// InForce returns the names without the protections that controllers of 1.2 do not know, until the upgrade is finalized.
+func (c Cluster) InForce(names []string) []string {
+	if c.isBefore13 {
+		return without(names, extras)
+	}
+	return names
 }
 
 func nodesOf(standings []move.Standing) (nodes []*Node) {
 	for _, n := range standings {
 		nodes = append(nodes, &Node{Name: n.Node, Connected: n.Connected, Running: n.Running, Facts: n.Migration, Version: n.Version,
-			Datacenter: n.Datacenter, isAdopting: IsAdopting(n)})
+			Datacenter: n.Datacenter})
 	}
 	return nodes
 }
@@ -115,7 +131,7 @@ func (c Cluster) forgotten() []string {
 			}
 		}
 	}
-	return slices.DeleteFunc(without(Names(), c.Declared.Required), func(name string) bool { return 2*knowing[name] <= len(c.Nodes) })
+	return slices.DeleteFunc(without(c.InForce(Names()), c.Declared.Required), func(name string) bool { return 2*knowing[name] <= len(c.Nodes) })
 }
 
 // Model returns the settings from which a repair takes its values.
@@ -129,7 +145,7 @@ func (c Cluster) Model() tlschange.Settings {
 // strongest returns the running settings that give the most protections.
 func (c Cluster) strongest() (best tlschange.Settings) {
 	for _, n := range c.Nodes {
-		if s := n.running(); s != nil && len(s.Protections()) >= len(best.Protections()) {
+		if s := n.running(); s != nil && len(c.InForce(s.Protections())) >= len(c.InForce(best.Protections())) {
 			best = *s
 		}
 	}
@@ -205,6 +221,14 @@ func (n Node) lacks(name string) bool {
 	return known && !has
 }
 
+// canTry recognises an agent that knows the extras by a door that came with them.
+func (n Node) canTry(name string) bool {
+	if slices.Contains(extras, name) && n.door(tlschange.Endpoints) == nil {
+		return false
+	}
+	return n.Facts.GetProofs() != nil
+}
+
 // whyUntested returns "" if a recent attempt has a result.
 func (n Node) whyUntested(name string, now time.Time) string {
 	switch p := n.proof(name); {
@@ -212,7 +236,7 @@ func (n Node) whyUntested(name string, now time.Time) string {
 		return "its agent is not connected"
 	case !n.Running:
 		return "Cassandra is not running"
-	case n.Facts.GetProofs() == nil:
+	case !n.canTry(name):
 		return "its agent is too old to try it"
 	case p == nil:
 		return "the first attempt is pending"

@@ -40,6 +40,13 @@ func readExisting(a *state.Apply, cluster string) (Cluster, error) {
 	return ReadCluster(a.Context(), a.Querier(), cluster, a.Now)
 }
 
+func (c Cluster) checkNames(names []string) error {
+	if later := without(names, c.InForce(names)); len(later) > 0 {
+		return state.NotUpgraded("the controllers cannot keep %s yet", later[0])
+	}
+	return CheckNames(names)
+}
+
 func applyKeep(a *state.Apply, k *clusterv1.KeepProtections) (*clusterv1.Empty, error) {
 	c, err := readExisting(a, k.Cluster)
 	if err != nil {
@@ -55,7 +62,7 @@ func applyKeep(a *state.Apply, k *clusterv1.KeepProtections) (*clusterv1.Empty, 
 
 // keepable returns the protections to add. It refuses one that a node runs without, because only a migration turns it on safely.
 func (c Cluster) keepable(asked []string) ([]string, error) {
-	if err := CheckNames(asked); err != nil {
+	if err := c.checkNames(asked); err != nil {
 		return nil, err
 	}
 	secure := "csm cluster secure " + resource.Last(c.Name)
@@ -68,7 +75,7 @@ func (c Cluster) keepable(asked []string) ([]string, error) {
 			return nil, fault.New(fault.Refused, "settings-unknown", "the settings that %s runs with are unknown", n.id()).
 				Do("start its agent and Cassandra; if cassandra.yaml is newer than the process, restart Cassandra")
 		case i == 0:
-			present = running.Protections()
+			present = c.InForce(running.Protections())
 		default:
 			present = without(present, without(present, running.Protections()))
 		}
@@ -92,7 +99,7 @@ func (c Cluster) keepable(asked []string) ([]string, error) {
 }
 
 func applyLower(a *state.Apply, l *clusterv1.LowerProtections) (*clusterv1.Empty, error) {
-	if err := CheckNames(l.Names); err != nil {
+	if err := (Cluster{isBefore13: !a.InForce(state.Release13)}).checkNames(l.Names); err != nil {
 		return nil, err
 	}
 	if err := record.ScopeExists(a, l.Cluster); err != nil {

@@ -75,11 +75,6 @@ func IsAdopting(n move.Standing) bool {
 	return slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Theirs || s.Kept })
 }
 
-// FinishAdoption is the remedy for a cluster with such a node.
-func FinishAdoption(cluster string) string {
-	return fmt.Sprintf("finish `csm cluster adopt %[1]s` first, and end its way back: `csm rotation retire -c %[1]s --dry-run`", resource.Last(cluster))
-}
-
 // JMXClients returns the addresses that use JMX from other hosts without a login.
 func (c Cluster) JMXClients() (all []string) {
 	for _, n := range c.Nodes {
@@ -101,11 +96,12 @@ func (c Cluster) OpenDoors() []OpenDoor {
 			continue
 		}
 
-		d := OpenDoor{r.Name, open[0].id() + " " + r.Loss,
-			cmp.Or(c.Obstacle(r.Name), fmt.Sprintf("run `csm cluster secure %s --add %s`", resource.Last(c.Name), r.Name))}
-		if r.Name == tlschange.NodesOnly && slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.isAdopting }) {
-			d.Remedy = FinishAdoption(c.Name) + "; then " + d.Remedy
+		command := "csm cluster secure " + resource.Last(c.Name)
+		if r.Name != tlschange.NodesOnly { // every run has that stage
+			command += " --add " + r.Name
 		}
+
+		d := OpenDoor{r.Name, open[0].id() + " " + r.Loss, cmp.Or(c.Obstacle(r.Name), "run `"+command+"`")}
 		if open[0].door(r.Name) == nil {
 			d.Message = "CSM cannot tell whether " + d.Message
 		}

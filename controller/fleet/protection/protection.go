@@ -16,6 +16,9 @@ import (
 // rules lists each protection after the one that it needs.
 var rules = tlschange.AllProtections
 
+// extras are the protections that a cluster has only by choice. All of them came with state.Release13.
+var extras = tlschange.ProtectionNames(func(p *tlschange.Protection) bool { return p.IsExtra })
+
 // Names returns all protections.
 func Names() (names []string) {
 	for _, r := range rules {

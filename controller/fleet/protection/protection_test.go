@@ -15,11 +15,11 @@ import (
 
 // sound returns a cluster of three whose nodes passed all attempts one, two and three minutes ago.
 func sound() Cluster {
-	c := Cluster{Name: "tenants/t/clusters/prod", Now: time.Unix(1e9, 0), Declared: Declared{Required: Names(), Model: usual, Time: 1000}}
+	c := Cluster{Name: "tenants/t/clusters/prod", Now: time.Unix(1e9, 0), Declared: Declared{Required: without(Names(), extras), Model: usual, Time: 1000}}
 	for i := range 3 {
 		f := &agentv1.MigrationFacts{File: usual.Proto(), Running: usual.Proto(), ManageYaml: true, Proofs: &agentv1.ProtectionProofs{},
 			Doors: &agentv1.DoorFacts{Listeners: &agentv1.ListenerFacts{}},
-			Guard: &agentv1.GuardFacts{Required: Names(), DeclareTime: timestamppb.New(time.UnixMilli(c.Declared.Time))}}
+			Guard: &agentv1.GuardFacts{Required: without(Names(), extras), DeclareTime: timestamppb.New(time.UnixMilli(c.Declared.Time))}}
 		for _, name := range without(Names(), []string{tlschange.RoleReplicas}) {
 			f.Proofs.Proofs = append(f.Proofs.Proofs, &agentv1.ProtectionProof{Name: name,
 				Result: agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, Time: timestamppb.New(c.Now.Add(-time.Duration(i+1) * time.Minute))})
@@ -129,15 +129,35 @@ func TestAnAnswerAboutAShorterListIsIncomplete(t *testing.T) {
 	}
 }
 
-func TestTheRemedyForNodesOnlyBeginsWithTheEndOfAnAdoption(t *testing.T) {
+func TestAnExtraIsShownAndAwaitedOnlyWhereItIsRequiredAndKnown(t *testing.T) {
 	c := sound()
-	c.Nodes[1].lose(tlschange.NodesOnly)
+	isEndpoints := func(p Protection) bool { return p.Name == tlschange.Endpoints }
+	if slices.ContainsFunc(c.Protections(), isEndpoints) {
+		t.Error("got endpoints among the protections of a cluster that has not chosen it")
+	}
 
-	for _, want := range []bool{false, true} {
-		c.Nodes[2].isAdopting = want
-		remedy := c.OpenDoors()[0].Remedy
-		if got := strings.Contains(remedy, "rotation retire"); got != want {
-			t.Errorf("adopting %t: got the remedy %q, want a retire only in an adoption", want, remedy)
-		}
+	c.Declared.Required = append(c.Declared.Required, tlschange.Endpoints)
+	if !slices.ContainsFunc(c.Protections(), isEndpoints) {
+		t.Error("got no endpoints among the protections of a cluster that requires it")
+	}
+
+	earlier := Node{Connected: true, Running: true, Facts: &agentv1.MigrationFacts{Proofs: &agentv1.ProtectionProofs{Prove: 1}}}
+	if earlier.owesProofs([]string{tlschange.Endpoints}, 1) {
+		t.Error("got a wait for an attempt that an agent of 1.2 does not know")
+	}
+}
+
+func TestTheExtrasWaitForTheFinalizedUpgrade(t *testing.T) {
+	names := []string{tlschange.InternodeTLS, tlschange.Endpoints, tlschange.JMXLogin}
+	before, after := Cluster{isBefore13: true}, Cluster{}
+
+	if got := before.InForce(names); !slices.Equal(got, names[:1]) {
+		t.Errorf("got %v in force, want %v", got, names[:1])
+	}
+	if before.checkNames(names) == nil {
+		t.Error("got no refusal of a name that controllers of 1.2 refuse")
+	}
+	if err := after.checkNames(names); err != nil {
+		t.Errorf("after the upgrade: got %v, want no error", err)
 	}
 }

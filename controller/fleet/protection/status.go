@@ -73,11 +73,13 @@ func (c Cluster) Status() ClusterProtections {
 	return s
 }
 
-// Protections returns the state of each protection.
+// Protections returns the state of each protection. An extra counts only where it is required.
 func (c Cluster) Protections() (out []Protection) {
 	required := c.Required()
 	for i, r := range rules {
-		out = append(out, c.judge(i, slices.Contains(required, r.Name)))
+		if isRequired := slices.Contains(required, r.Name); isRequired || !r.IsExtra {
+			out = append(out, c.judge(i, isRequired))
+		}
 	}
 	return out
 }
@@ -173,7 +175,7 @@ func (n Node) owesProofs(required []string, request uint64) bool {
 	}
 
 	isMissing := func(r tlschange.Protection) bool {
-		return r.Proof != "" && slices.Contains(required, r.Name) && n.proof(r.Name) == nil
+		return r.Proof != "" && slices.Contains(required, r.Name) && n.canTry(r.Name) && n.proof(r.Name) == nil
 	}
 	return answer.Prove < request || slices.ContainsFunc(rules, isMissing)
 }

@@ -51,7 +51,7 @@ func (g Gates) Decide(v View) Decision {
 		if stage, nodes := nextToClose(v); len(nodes) > 0 && v.mayCloseLinks() {
 			return Decision{Action: Cycle, Nodes: nodes, Stage: stage, Reasons: reasons}
 		}
-		if v.relaxes(relaxByHand) {
+		if v.relaxes(relaxByHand) || v.IsRetireConfirmed {
 			if len(reasons) == 0 {
 				return Decision{Action: Enter, Next: phases.Retire}
 			}

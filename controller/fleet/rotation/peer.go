@@ -60,7 +60,7 @@ func (s *viewLoader) peerBlockers(v View) (out []Reason, _ error) {
 	withoutStore := slices.IndexFunc(v.Members, func(m Member) bool { return m.Node != "" && len(m.Stores) == 0 })
 	if withoutStore >= 0 || len(s.r.sumsBefore) == 0 && v.Signer == "" {
 		out = append(out, Reason{Code: "no-peer-ca", Message: "not every internode port of the cluster uses a peer CA",
-			Remedy: fmt.Sprintf("give it one first: `csm cluster secure %s --add nodes-only`", shortName(s.r.cluster))})
+			Remedy: fmt.Sprintf("give it one first: `csm cluster secure %s`", shortName(s.r.cluster))})
 	}
 
 	missed, err := asidesWhere(s.ctx, s.q, `rotation IN (SELECT name FROM rotations WHERE cluster = ? AND ended_ms > 0)`, s.r.cluster)

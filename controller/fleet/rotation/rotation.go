@@ -61,6 +61,8 @@ type View struct {
 	Rollout Rollout
 	// Idle is true if no node has to move in this phase.
 	Idle bool
+	// IsRetireConfirmed is true for a take-over whose retire is a part of a running `csm cluster secure`.
+	IsRetireConfirmed bool
 	// If Emergency is true, the checks in Relaxed are skipped. Wide nodes then get a leaf at once, if relaxWidth is among them.
 	Emergency bool
 	Relaxed   []string

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
@@ -76,6 +77,12 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 			return v, err
 		} else if !local { // refusals are still replicated word for word
 			v.FreezeRemedy = "lift the freeze: `csm cluster unfreeze`"
+		}
+	}
+
+	if s.r.kind == Takeover { // its retire withdraws no CA, so the permission to secure is enough
+		if v.IsRetireConfirmed, err = nodetarget.EndsAdoption(s.ctx, s.q, s.r.cluster); err != nil {
+			return v, fmt.Errorf("read the migration of %s: %w", s.r.cluster, err)
 		}
 	}
 

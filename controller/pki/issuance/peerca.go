@@ -42,7 +42,7 @@ func (s *Issuance) issuerOf(ctx context.Context, o order) (*authority.Issuer, er
 		return nil, err
 	case peer == nil:
 		return nil, fault.New(fault.Refused, "no-peer-ca", "%s has no peer CA, so its internode port takes ordinary certificates", id).
-			Do("`csm cluster secure %s --add nodes-only` gives it one", id)
+			Do("`csm cluster secure %s` gives it one", id)
 	case peer.State != authority.Active:
 		return nil, fault.New(fault.Refused, "no-peer-ca", "the peer CA of %s is %s", id, peer.State).
 			Do("replace it: `csm rotation plan --internode -c %s`", id)

@@ -53,6 +53,12 @@ var Weaknesses = []Weakness{
 		Report:   func(i *agentv1.InstanceFacts) { i.Observation.Settings.InternodeClientAuth = false },
 		Settings: map[string]string{cql.ServerOptions + "require_client_auth": "false"}},
 
+	{Rule: "node-internode-nodes-only", Level: safety.AtRisk,
+		Verdict: "is at risk: an application's certificate opens the internode port, which gives all data without a login",
+		Report: func(i *agentv1.InstanceFacts) {
+			i.Findings = append(i.Findings, &agentv1.Finding{Code: "internode-accepts-applications", Severity: "warning"})
+		}},
+
 	{Rule: "node-jmx-protected", Level: safety.AtRisk, Verdict: "is at risk: remote JMX lacks encryption or authentication",
 		Report: func(i *agentv1.InstanceFacts) { i.Jmx.Remote = true }},
 

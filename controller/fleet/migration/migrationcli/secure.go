@@ -67,7 +67,7 @@ func Secure(a *cli.App, adopt Adopt, create CreateBundle) *cobra.Command {
 			"  csm cluster secure prod-eu --app orders --manifest dc1.yaml --out-dir patches"}
 	flags := c.Flags()
 	flags.StringSliceVar(&x.body.Skip, "skip", nil, "leave out a stage of the plan, such as client-certificates, and those that need it")
-	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan leaves out or only offers, such as nodes-only or restore-port")
+	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan leaves out or only offers, such as jmx-login or restore-port")
 	flags.StringVar(&x.body.Quiet, "quiet-period", "", "how long clients are watched before a stage (default 24h; 0s in a trial or for one unused node)")
 	flags.StringArrayVar(&x.body.Windows, "window", nil, "maintenance window in which nodes restart, UTC: 'Mon-Fri 01:00-05:00'")
 	cli.CompleteFlag(c, "skip", slices.Concat(basicStages, addableStages)...)

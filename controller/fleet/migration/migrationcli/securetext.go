@@ -264,6 +264,8 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 	switch {
 	case len(skipped) > 0:
 		out.add("%s has the stages that you chose. Left out: %s.", id, strings.Join(skipped, ", "))
+	case slices.ContainsFunc(x.open, func(d api.OpenDoor) bool { return d.Name == tlschange.NodesOnly }):
+		out.add("%s is not secured yet: its internode port, which asks for no login, is not limited to its nodes.", id)
 	case slices.ContainsFunc(proved, func(p api.Protection) bool { return p.TestTime.IsZero() }):
 		out.add("%s has the secured settings, but CSM could not try all protections.", id)
 	case len(proved) == 0:

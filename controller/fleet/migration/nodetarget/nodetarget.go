@@ -40,6 +40,17 @@ func Read(ctx context.Context, q state.Querier, node string) (*agentv1.Migration
 	return t, proto.Unmarshal(data, t)
 }
 
+// EndsAdoption reports whether a running migration of the cluster has a confirmed plan that retires its take-over. Apply reads it,
+// and no run has that mark before state.Release13.
+func EndsAdoption(ctx context.Context, q state.Querier, cluster string) (bool, error) {
+	if in, err := state.InForce(ctx, q, state.Release13); !in {
+		return false, err
+	}
+
+	return state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM ring_migrations WHERE cluster = ? AND end_ms = 0
+		AND run ->> 'State' = 'running' AND NOT run ->> 'Back' AND run ->> '$.Secure.EndsAdoption'`, cluster).Scan(new(int)))
+}
+
 // Write sets the targets of some nodes of a cluster, and deletes those that are nil. It wakes the streams of the nodes whose targets
 // have changed.
 func Write(a *state.Apply, cluster string, targets map[string]*agentv1.MigrationTarget) error {

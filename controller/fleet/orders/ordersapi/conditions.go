@@ -100,7 +100,7 @@ func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
 	} else if len(x.Unable) > 0 {
 		out = append(out, cannotServe.On(cluster, "%s cannot sign for %d of %d nodes, such as %s: the CQL port has no keystore of its own",
 			resource.Last(x.Authority), len(x.Unable), len(x.Nodes), resource.Last(x.Unable[0])).
-			Fix("run {}", "csm cluster secure "+id+" --add nodes-only"))
+			Fix("run {}", "csm cluster secure "+id))
 	}
 	if len(x.Blocked) > 0 {
 		problem, remedy := x.Blocked[0].Explain()

@@ -18,7 +18,7 @@ const (
 
 var whyNodeFactIsMissing = map[string]string{
 	"authenticator": needsSettings, "authorizer": needsSettings, "network_authorizer": needsSettings, "restart_pending": needsSettings,
-	"internode_encryption": needsSettings, "endpoint_verification": needsSettings,
+	"internode_encryption": needsSettings, "endpoint_verification": needsSettings, "internode_accepts_applications": needsSettings,
 	"java_age": needsJMX + ", from Java 11 on", "log_level": needsJMX, "audit_log": needsJMX,
 	"user": needsProcess, "privileges": needsProcess, "jmx_protected": needsProcess,
 	"open_port": "a port is not examined, or the agent cannot list the ports; see `csm protection list`",

@@ -21,7 +21,7 @@ controls:
     rules: [node-internode-encrypted, node-client-encrypted, endpoint-encrypted, node-jmx-protected]
   - id: "4"
     title: Peers and clients are authenticated
-    rules: [node-internode-authenticated, node-authentication, ring-default-password, node-ports-closed, certificate-from-ca]
+    rules: [node-internode-authenticated, node-internode-nodes-only, node-authentication, ring-default-password, node-ports-closed, certificate-from-ca]
   - id: "5"
     title: Keys are private and replaced
     rules: [node-keys-private, certificate-lifetime, certificate-key-age, key-age]

@@ -46,7 +46,7 @@ controls:
     manual: Client certificates and API keys need no second factor. CSM does not see whether people use them, or how they log in to Cassandra.
   - id: "IA-3"
     title: Nodes authenticate each other
-    rules: [node-internode-authenticated, node-peer-names-verified]
+    rules: [node-internode-authenticated, node-internode-nodes-only, node-peer-names-verified]
   - id: "IA-5(2)"
     title: Public-key authentication uses valid certificates
     rules: [certificate-not-expired, certificate-not-revoked, node-keys-private, authority-revocation, chain-valid]

@@ -62,7 +62,7 @@ controls:
     rules: [access-idle-sessions]
   - id: "8.3.1"
     title: Access to Cassandra is authenticated
-    rules: [node-authentication, ring-default-password, node-internode-authenticated, node-jmx-protected]
+    rules: [node-authentication, ring-default-password, node-internode-authenticated, node-internode-nodes-only, node-jmx-protected]
   - id: "8.3.2"
     title: Credentials for Cassandra are unreadable
     rules: [node-client-encrypted, node-jmx-protected]

@@ -8,6 +8,7 @@ controls:
       - node-authorization
       - ring-default-password
       - node-internode-authenticated
+      - node-internode-nodes-only
       - node-keys-private
       - access-mfa
       - access-passwords
