@@ -21,7 +21,7 @@ const (
 )
 
 var (
-	errNotAllowed = errors.New("agent.yaml does not let the agent edit cassandra.yaml; run `csm-agent join --start --allow edit` on the node")
+	errNotAllowed = errors.New("agent.yaml does not let the agent edit cassandra.yaml; run `csm-agent join --start --allow edit,repair` on the node")
 	errMigrating  = errors.New("a migration is changing this node's settings; see `csm migration status`")
 	errRestarting = errors.New("the restart hook is running; try again when it has ended")
 	errExpired    = errors.New("the request to repair reached the agent too late; repeat it")

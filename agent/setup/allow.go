@@ -40,7 +40,7 @@ type Hook struct {
 func (h *Host) ProposeHook() (Hook, error) {
 	refuse := func(why string) (Hook, error) {
 		return Hook{}, fault.New(fault.Refused, "no-restart-hook", "cannot set up restarts of Cassandra: %s", why).
-			Do("use --allow edit; then restart the node when CSM says so, or write a hook (docs/guides/migration.md)")
+			Do("use --allow edit,repair; then restart the node when CSM says so, or write a hook (docs/guides/migration.md)")
 	}
 	if found := h.Supervisor(); found != nil {
 		return Hook{}, fault.New(fault.Refused, "no-restart-hook", "cannot set up restarts of Cassandra: %s", found.Why).Do("%s", found.Remedy)

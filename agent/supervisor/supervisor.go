@@ -18,7 +18,7 @@ import (
 // ContainerRecipe is the advice for a Cassandra in a container.
 const ContainerRecipe = "add the agent to the container's image, as docs/guides/containers.md#secure-your-own-container shows"
 
-const joinWithoutRestarts = "join with --allow edit; when CSM says so, "
+const joinWithoutRestarts = "join with --allow edit,repair; when CSM says so, "
 
 var (
 	// inits end their container when their first child ends.

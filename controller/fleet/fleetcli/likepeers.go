@@ -14,7 +14,7 @@ import (
 func (p paste) likePeers(s *cli.Session, cluster string) paste {
 	peers, err := protectedNodes(s, cluster)
 	if err != nil && !fault.Is(err, fault.NotFound) { // earlier controllers know no protections
-		s.Say("# if the cluster is secured, add --mode manage --allow edit; its protections are unknown: %s", fault.From(err).Message)
+		s.Say("# if the cluster is secured, add --mode manage --allow edit,repair; its protections are unknown: %s", fault.From(err).Message)
 	}
 
 	manage, allow := commonRights(peers)
@@ -39,6 +39,7 @@ func protectedNodes(s *cli.Session, cluster string) ([]api.Node, error) {
 }
 
 // commonRights returns what at least half of the agents may do. Revoked agents count only if there is no active one.
+// An agent that may edit may also repair, as after the question of `csm-agent join`.
 func commonRights(nodes []api.Node) (manage bool, allow []string) {
 	anyActive := slices.ContainsFunc(nodes, func(n api.Node) bool { return n.State == "active" })
 	agents, count := 0, map[string]int{}
@@ -54,6 +55,7 @@ func commonRights(nodes []api.Node) (manage bool, allow []string) {
 		}
 	}
 
+	count["repair"] = count["edit"]
 	rare := func(word string) bool { return count[word] == 0 || 2*count[word] < agents }
 	return !rare("manage"), slices.DeleteFunc([]string{"edit", "repair", "restart"}, rare)
 }

@@ -25,9 +25,9 @@ func TestANewHostGetsTheRightsOfMostAgents(t *testing.T) {
 	}
 
 	for want, nodes := range map[string][]api.Node{
-		"true [edit]":    {node("active", "manage", "edit", "repair"), node("active", "manage", "edit"), node("active", "observe")},
-		"true [restart]": {node("revoked", "manage", "restart"), node("pending", ""), node("pending", "")},
-		"false []":       {node("revoked", "manage", "edit"), node("active", "observe")},
+		"true [edit repair]": {node("active", "manage", "edit", "repair"), node("active", "manage", "edit"), node("active", "observe")},
+		"true [restart]":     {node("revoked", "manage", "restart"), node("pending", ""), node("pending", "")},
+		"false []":           {node("revoked", "manage", "edit"), node("active", "observe")},
 	} {
 		if got := fmt.Sprint(commonRights(nodes)); got != want {
 			t.Errorf("got %s, want %s", got, want)

@@ -32,7 +32,7 @@ func unfitReasons(n *move.Standing) []Reason {
 	r := Reason{Code: "agent", Node: n.Node, Message: rollout.WhyUnable(*n), Remedy: "see `csm node get " + resource.Short(n.Node) + "`"}
 	switch {
 	case n.Mode != "manage":
-		r.Remedy = "run `csm-agent join --start --mode manage --allow edit,restart` on the node"
+		r.Remedy = "run `csm-agent join --start --mode manage --allow edit,repair,restart` on the node"
 	case !n.Connected:
 		r.Remedy = agentAwayRemedy(n.Node)
 	case r.Message != "":

@@ -20,7 +20,7 @@ const tokenUses = 100
 
 const nextSteps = `
 Next, within an hour, as root on each Cassandra node in %s (up to %d).
-It asks whether CSM may edit and restart that node; in a script, add --allow edit,restart.
+It asks whether CSM may edit, repair and restart that node; in a script, add --allow edit,repair,restart.
 
 %s
 Then, on this host:

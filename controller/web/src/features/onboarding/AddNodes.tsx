@@ -9,7 +9,7 @@ import type { Values } from '@/ui/Fields'
 import { forEach } from '@/ui/form/each'
 import { Findings } from '@/ui/Notice'
 import { JoinCommands, rightsField } from './JoinCommands'
-import { agentRights, nameFlags, parseNodes, usualRights } from './join'
+import { agentRights, nameFlags, parseNodes } from './join'
 
 const maxNodes = 100
 
@@ -95,7 +95,7 @@ export function AddNodes({ cluster, nodes }: { cluster: string; nodes: Schemas['
           placeholder: 'db.example.net',
           when: byNetwork,
         },
-        { ...rightsField, initial: usualRights(nodes) },
+        rightsField,
         {
           key: 'ttl',
           label: 'The commands expire after',

@@ -6,22 +6,11 @@ import { ancestor, lastId } from '@/text/names'
 
 export const agentRights = {
   restart: {
-    label: 'Manage certificates, edit cassandra.yaml and restart Cassandra',
-    flags: ['--mode', 'manage', '--allow', 'edit,restart'],
-  },
-  repair: {
-    label: 'The same, and repair a weakened cassandra.yaml by itself',
+    label: 'Manage certificates, edit and repair cassandra.yaml, and restart Cassandra',
     flags: ['--mode', 'manage', '--allow', 'edit,repair,restart'],
   },
   manage: { label: 'Manage certificates', flags: ['--mode', 'manage'] },
   observe: { label: 'Only observe', flags: [] },
-}
-
-/** A new node repairs its file if at least half of its peers do. */
-export function usualRights(nodes: Schemas['Node'][]): keyof typeof agentRights {
-  const active = nodes.filter(({ state }) => state === 'active')
-  const repairing = active.filter(({ instance }) => instance.allows?.includes('repair')).length
-  return repairing > 0 && 2 * repairing >= active.length ? 'repair' : 'restart'
 }
 
 const isAddress = (word: string) => /^[\d.]+$|:/.test(word)

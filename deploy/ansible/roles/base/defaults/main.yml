@@ -33,7 +33,7 @@ csm_domain: ""
 csm_cassandra_config: "/etc/cassandra/{{ 'conf/' if ansible_facts.os_family | default('') == 'RedHat' else '' }}cassandra.yaml"
 # observe, stage or manage. Empty: observe at first, and then what the host has.
 csm_mode: ""
-# Any of edit, repair and restart, or none. Empty: what the host has.
+# [edit, repair, restart] to secure a cluster and keep it so; or fewer, or none. Empty: what the host has.
 csm_allow: []
 # Where agents reach the controllers, host:9641. Empty: their advertised addresses.
 csm_agent_controllers: []
