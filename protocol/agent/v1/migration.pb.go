@@ -658,8 +658,10 @@ type DoorFacts struct {
 	OwnAuditRetention *bool `protobuf:"varint,14,opt,name=own_audit_retention,json=ownAuditRetention,proto3,oneof" json:"own_audit_retention,omitempty"`
 	// The node is a pod whose agent edits no file. Its settings come from a manifest, and change only with a new pod.
 	FollowsManifest bool `protobuf:"varint,15,opt,name=follows_manifest,json=followsManifest,proto3" json:"follows_manifest,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Absent if the node has no Medusa, and from older agents.
+	Medusa        *MedusaFacts `protobuf:"bytes,41,opt,name=medusa,proto3" json:"medusa,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DoorFacts) Reset() {
@@ -804,6 +806,94 @@ func (x *DoorFacts) GetFollowsManifest() bool {
 	return false
 }
 
+func (x *DoorFacts) GetMedusa() *MedusaFacts {
+	if x != nil {
+		return x.Medusa
+	}
+	return nil
+}
+
+// MedusaFacts say how medusa.ini reaches Cassandra. They hold none of its values.
+type MedusaFacts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The agent has read the file. Otherwise all other fields are false.
+	IsRead bool `protobuf:"varint,1,opt,name=is_read,json=isRead,proto3" json:"is_read,omitempty"`
+	// It names the login and the certificate of an unpacked bundle.
+	HasBundle bool `protobuf:"varint,2,opt,name=has_bundle,json=hasBundle,proto3" json:"has_bundle,omitempty"`
+	// It names a CA for the CQL port.
+	HasTls      bool `protobuf:"varint,3,opt,name=has_tls,json=hasTls,proto3" json:"has_tls,omitempty"`
+	HasJmxLogin bool `protobuf:"varint,4,opt,name=has_jmx_login,json=hasJmxLogin,proto3" json:"has_jmx_login,omitempty"`
+	// It logs in as the role cassandra.
+	UsesDefaultRole bool `protobuf:"varint,5,opt,name=uses_default_role,json=usesDefaultRole,proto3" json:"uses_default_role,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *MedusaFacts) Reset() {
+	*x = MedusaFacts{}
+	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MedusaFacts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MedusaFacts) ProtoMessage() {}
+
+func (x *MedusaFacts) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MedusaFacts.ProtoReflect.Descriptor instead.
+func (*MedusaFacts) Descriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *MedusaFacts) GetIsRead() bool {
+	if x != nil {
+		return x.IsRead
+	}
+	return false
+}
+
+func (x *MedusaFacts) GetHasBundle() bool {
+	if x != nil {
+		return x.HasBundle
+	}
+	return false
+}
+
+func (x *MedusaFacts) GetHasTls() bool {
+	if x != nil {
+		return x.HasTls
+	}
+	return false
+}
+
+func (x *MedusaFacts) GetHasJmxLogin() bool {
+	if x != nil {
+		return x.HasJmxLogin
+	}
+	return false
+}
+
+func (x *MedusaFacts) GetUsesDefaultRole() bool {
+	if x != nil {
+		return x.UsesDefaultRole
+	}
+	return false
+}
+
 // Override is such an option.
 type Override struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -817,7 +907,7 @@ type Override struct {
 
 func (x *Override) Reset() {
 	*x = Override{}
-	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	mi := &file_agent_v1_migration_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -829,7 +919,7 @@ func (x *Override) String() string {
 func (*Override) ProtoMessage() {}
 
 func (x *Override) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	mi := &file_agent_v1_migration_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -842,7 +932,7 @@ func (x *Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Override.ProtoReflect.Descriptor instead.
 func (*Override) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{4}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Override) GetKey() string {
@@ -873,7 +963,7 @@ type ListenerFacts struct {
 
 func (x *ListenerFacts) Reset() {
 	*x = ListenerFacts{}
-	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	mi := &file_agent_v1_migration_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +975,7 @@ func (x *ListenerFacts) String() string {
 func (*ListenerFacts) ProtoMessage() {}
 
 func (x *ListenerFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	mi := &file_agent_v1_migration_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +988,7 @@ func (x *ListenerFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenerFacts.ProtoReflect.Descriptor instead.
 func (*ListenerFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{5}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListenerFacts) GetListeners() []*Listener {
@@ -934,7 +1024,7 @@ type Listener struct {
 
 func (x *Listener) Reset() {
 	*x = Listener{}
-	mi := &file_agent_v1_migration_proto_msgTypes[6]
+	mi := &file_agent_v1_migration_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -946,7 +1036,7 @@ func (x *Listener) String() string {
 func (*Listener) ProtoMessage() {}
 
 func (x *Listener) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[6]
+	mi := &file_agent_v1_migration_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -959,7 +1049,7 @@ func (x *Listener) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listener.ProtoReflect.Descriptor instead.
 func (*Listener) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{6}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Listener) GetPort() uint32 {
@@ -1012,7 +1102,7 @@ type HostNameFacts struct {
 
 func (x *HostNameFacts) Reset() {
 	*x = HostNameFacts{}
-	mi := &file_agent_v1_migration_proto_msgTypes[7]
+	mi := &file_agent_v1_migration_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1024,7 +1114,7 @@ func (x *HostNameFacts) String() string {
 func (*HostNameFacts) ProtoMessage() {}
 
 func (x *HostNameFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[7]
+	mi := &file_agent_v1_migration_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1037,7 +1127,7 @@ func (x *HostNameFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostNameFacts.ProtoReflect.Descriptor instead.
 func (*HostNameFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{7}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *HostNameFacts) GetNames() []*HostName {
@@ -1080,7 +1170,7 @@ type HostName struct {
 
 func (x *HostName) Reset() {
 	*x = HostName{}
-	mi := &file_agent_v1_migration_proto_msgTypes[8]
+	mi := &file_agent_v1_migration_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1092,7 +1182,7 @@ func (x *HostName) String() string {
 func (*HostName) ProtoMessage() {}
 
 func (x *HostName) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[8]
+	mi := &file_agent_v1_migration_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1105,7 +1195,7 @@ func (x *HostName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostName.ProtoReflect.Descriptor instead.
 func (*HostName) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{8}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *HostName) GetName() string {
@@ -1157,7 +1247,7 @@ type Door struct {
 
 func (x *Door) Reset() {
 	*x = Door{}
-	mi := &file_agent_v1_migration_proto_msgTypes[9]
+	mi := &file_agent_v1_migration_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1169,7 +1259,7 @@ func (x *Door) String() string {
 func (*Door) ProtoMessage() {}
 
 func (x *Door) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[9]
+	mi := &file_agent_v1_migration_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1182,7 +1272,7 @@ func (x *Door) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Door.ProtoReflect.Descriptor instead.
 func (*Door) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{9}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Door) GetName() string {
@@ -1237,7 +1327,7 @@ type LinkCheck struct {
 
 func (x *LinkCheck) Reset() {
 	*x = LinkCheck{}
-	mi := &file_agent_v1_migration_proto_msgTypes[10]
+	mi := &file_agent_v1_migration_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1249,7 +1339,7 @@ func (x *LinkCheck) String() string {
 func (*LinkCheck) ProtoMessage() {}
 
 func (x *LinkCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[10]
+	mi := &file_agent_v1_migration_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1262,7 +1352,7 @@ func (x *LinkCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCheck.ProtoReflect.Descriptor instead.
 func (*LinkCheck) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{10}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LinkCheck) GetLook() uint64 {
@@ -1369,7 +1459,7 @@ type AccessAttempt struct {
 
 func (x *AccessAttempt) Reset() {
 	*x = AccessAttempt{}
-	mi := &file_agent_v1_migration_proto_msgTypes[11]
+	mi := &file_agent_v1_migration_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1381,7 +1471,7 @@ func (x *AccessAttempt) String() string {
 func (*AccessAttempt) ProtoMessage() {}
 
 func (x *AccessAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[11]
+	mi := &file_agent_v1_migration_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1394,7 +1484,7 @@ func (x *AccessAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessAttempt.ProtoReflect.Descriptor instead.
 func (*AccessAttempt) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{11}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AccessAttempt) GetName() string {
@@ -1438,7 +1528,7 @@ type ProtectionTarget struct {
 
 func (x *ProtectionTarget) Reset() {
 	*x = ProtectionTarget{}
-	mi := &file_agent_v1_migration_proto_msgTypes[12]
+	mi := &file_agent_v1_migration_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1450,7 +1540,7 @@ func (x *ProtectionTarget) String() string {
 func (*ProtectionTarget) ProtoMessage() {}
 
 func (x *ProtectionTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[12]
+	mi := &file_agent_v1_migration_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1463,7 +1553,7 @@ func (x *ProtectionTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionTarget.ProtoReflect.Descriptor instead.
 func (*ProtectionTarget) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{12}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ProtectionTarget) GetRequired() []string {
@@ -1531,7 +1621,7 @@ type GuardFacts struct {
 
 func (x *GuardFacts) Reset() {
 	*x = GuardFacts{}
-	mi := &file_agent_v1_migration_proto_msgTypes[13]
+	mi := &file_agent_v1_migration_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1543,7 +1633,7 @@ func (x *GuardFacts) String() string {
 func (*GuardFacts) ProtoMessage() {}
 
 func (x *GuardFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[13]
+	mi := &file_agent_v1_migration_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1556,7 +1646,7 @@ func (x *GuardFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GuardFacts.ProtoReflect.Descriptor instead.
 func (*GuardFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{13}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GuardFacts) GetRequired() []string {
@@ -1627,7 +1717,7 @@ type ProtectionProofs struct {
 
 func (x *ProtectionProofs) Reset() {
 	*x = ProtectionProofs{}
-	mi := &file_agent_v1_migration_proto_msgTypes[14]
+	mi := &file_agent_v1_migration_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1639,7 +1729,7 @@ func (x *ProtectionProofs) String() string {
 func (*ProtectionProofs) ProtoMessage() {}
 
 func (x *ProtectionProofs) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[14]
+	mi := &file_agent_v1_migration_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1652,7 +1742,7 @@ func (x *ProtectionProofs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionProofs.ProtoReflect.Descriptor instead.
 func (*ProtectionProofs) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{14}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ProtectionProofs) GetProve() uint64 {
@@ -1683,7 +1773,7 @@ type ProtectionProof struct {
 
 func (x *ProtectionProof) Reset() {
 	*x = ProtectionProof{}
-	mi := &file_agent_v1_migration_proto_msgTypes[15]
+	mi := &file_agent_v1_migration_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1695,7 +1785,7 @@ func (x *ProtectionProof) String() string {
 func (*ProtectionProof) ProtoMessage() {}
 
 func (x *ProtectionProof) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[15]
+	mi := &file_agent_v1_migration_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1708,7 +1798,7 @@ func (x *ProtectionProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionProof.ProtoReflect.Descriptor instead.
 func (*ProtectionProof) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{15}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ProtectionProof) GetName() string {
@@ -1795,7 +1885,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\x12.\n" +
 	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\x12\x18\n" +
 	"\ais_seed\x18\xdd\x01 \x01(\bR\x06isSeed\x12\x1c\n" +
-	"\tcan_relay\x18\xe6\x01 \x01(\bR\bcanRelay\"\x8f\x06\n" +
+	"\tcan_relay\x18\xe6\x01 \x01(\bR\bcanRelay\"\xc2\x06\n" +
 	"\tDoorFacts\x120\n" +
 	"\x05doors\x18\x01 \x03(\v2\x12.csm.agent.v1.DoorB\x06\xea\xe0\x18\x02\x10\bR\x05doors\x12!\n" +
 	"\fstorage_port\x18( \x01(\rR\vstoragePort\x12#\n" +
@@ -1817,8 +1907,16 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\toverrides\x18\f \x03(\v2\x16.csm.agent.v1.OverrideB\x06\xea\xe0\x18\x02\x10\x04R\toverrides\x12#\n" +
 	"\rstart_seconds\x18\r \x01(\x03R\fstartSeconds\x123\n" +
 	"\x13own_audit_retention\x18\x0e \x01(\bH\x00R\x11ownAuditRetention\x88\x01\x01\x12)\n" +
-	"\x10follows_manifest\x18\x0f \x01(\bR\x0ffollowsManifestB\x16\n" +
-	"\x14_own_audit_retention\"E\n" +
+	"\x10follows_manifest\x18\x0f \x01(\bR\x0ffollowsManifest\x121\n" +
+	"\x06medusa\x18) \x01(\v2\x19.csm.agent.v1.MedusaFactsR\x06medusaB\x16\n" +
+	"\x14_own_audit_retention\"\xae\x01\n" +
+	"\vMedusaFacts\x12\x17\n" +
+	"\ais_read\x18\x01 \x01(\bR\x06isRead\x12\x1d\n" +
+	"\n" +
+	"has_bundle\x18\x02 \x01(\bR\thasBundle\x12\x17\n" +
+	"\ahas_tls\x18\x03 \x01(\bR\x06hasTls\x12\"\n" +
+	"\rhas_jmx_login\x18\x04 \x01(\bR\vhasJmxLogin\x12*\n" +
+	"\x11uses_default_role\x18\x05 \x01(\bR\x0fusesDefaultRole\"E\n" +
 	"\bOverride\x12\x18\n" +
 	"\x03key\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x03key\x12\x1f\n" +
 	"\x06change\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x06change\"n\n" +
@@ -1917,7 +2015,7 @@ func file_agent_v1_migration_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_v1_migration_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_agent_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_agent_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_agent_v1_migration_proto_goTypes = []any{
 	(StepPhase)(0),                // 0: csm.agent.v1.StepPhase
 	(ProtectionResult)(0),         // 1: csm.agent.v1.ProtectionResult
@@ -1925,50 +2023,52 @@ var file_agent_v1_migration_proto_goTypes = []any{
 	(*MigrationTarget)(nil),       // 3: csm.agent.v1.MigrationTarget
 	(*MigrationFacts)(nil),        // 4: csm.agent.v1.MigrationFacts
 	(*DoorFacts)(nil),             // 5: csm.agent.v1.DoorFacts
-	(*Override)(nil),              // 6: csm.agent.v1.Override
-	(*ListenerFacts)(nil),         // 7: csm.agent.v1.ListenerFacts
-	(*Listener)(nil),              // 8: csm.agent.v1.Listener
-	(*HostNameFacts)(nil),         // 9: csm.agent.v1.HostNameFacts
-	(*HostName)(nil),              // 10: csm.agent.v1.HostName
-	(*Door)(nil),                  // 11: csm.agent.v1.Door
-	(*LinkCheck)(nil),             // 12: csm.agent.v1.LinkCheck
-	(*AccessAttempt)(nil),         // 13: csm.agent.v1.AccessAttempt
-	(*ProtectionTarget)(nil),      // 14: csm.agent.v1.ProtectionTarget
-	(*GuardFacts)(nil),            // 15: csm.agent.v1.GuardFacts
-	(*ProtectionProofs)(nil),      // 16: csm.agent.v1.ProtectionProofs
-	(*ProtectionProof)(nil),       // 17: csm.agent.v1.ProtectionProof
-	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
+	(*MedusaFacts)(nil),           // 6: csm.agent.v1.MedusaFacts
+	(*Override)(nil),              // 7: csm.agent.v1.Override
+	(*ListenerFacts)(nil),         // 8: csm.agent.v1.ListenerFacts
+	(*Listener)(nil),              // 9: csm.agent.v1.Listener
+	(*HostNameFacts)(nil),         // 10: csm.agent.v1.HostNameFacts
+	(*HostName)(nil),              // 11: csm.agent.v1.HostName
+	(*Door)(nil),                  // 12: csm.agent.v1.Door
+	(*LinkCheck)(nil),             // 13: csm.agent.v1.LinkCheck
+	(*AccessAttempt)(nil),         // 14: csm.agent.v1.AccessAttempt
+	(*ProtectionTarget)(nil),      // 15: csm.agent.v1.ProtectionTarget
+	(*GuardFacts)(nil),            // 16: csm.agent.v1.GuardFacts
+	(*ProtectionProofs)(nil),      // 17: csm.agent.v1.ProtectionProofs
+	(*ProtectionProof)(nil),       // 18: csm.agent.v1.ProtectionProof
+	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
 }
 var file_agent_v1_migration_proto_depIdxs = []int32{
 	2,  // 0: csm.agent.v1.MigrationTarget.settings:type_name -> csm.agent.v1.TLSSettings
-	18, // 1: csm.agent.v1.MigrationTarget.restart_until:type_name -> google.protobuf.Timestamp
+	19, // 1: csm.agent.v1.MigrationTarget.restart_until:type_name -> google.protobuf.Timestamp
 	2,  // 2: csm.agent.v1.MigrationFacts.file:type_name -> csm.agent.v1.TLSSettings
 	2,  // 3: csm.agent.v1.MigrationFacts.running:type_name -> csm.agent.v1.TLSSettings
 	0,  // 4: csm.agent.v1.MigrationFacts.phase:type_name -> csm.agent.v1.StepPhase
-	12, // 5: csm.agent.v1.MigrationFacts.links:type_name -> csm.agent.v1.LinkCheck
-	15, // 6: csm.agent.v1.MigrationFacts.guard:type_name -> csm.agent.v1.GuardFacts
-	16, // 7: csm.agent.v1.MigrationFacts.proofs:type_name -> csm.agent.v1.ProtectionProofs
+	13, // 5: csm.agent.v1.MigrationFacts.links:type_name -> csm.agent.v1.LinkCheck
+	16, // 6: csm.agent.v1.MigrationFacts.guard:type_name -> csm.agent.v1.GuardFacts
+	17, // 7: csm.agent.v1.MigrationFacts.proofs:type_name -> csm.agent.v1.ProtectionProofs
 	5,  // 8: csm.agent.v1.MigrationFacts.doors:type_name -> csm.agent.v1.DoorFacts
-	11, // 9: csm.agent.v1.DoorFacts.doors:type_name -> csm.agent.v1.Door
-	9,  // 10: csm.agent.v1.DoorFacts.host_names:type_name -> csm.agent.v1.HostNameFacts
-	7,  // 11: csm.agent.v1.DoorFacts.listeners:type_name -> csm.agent.v1.ListenerFacts
-	6,  // 12: csm.agent.v1.DoorFacts.overrides:type_name -> csm.agent.v1.Override
-	8,  // 13: csm.agent.v1.ListenerFacts.listeners:type_name -> csm.agent.v1.Listener
-	10, // 14: csm.agent.v1.HostNameFacts.names:type_name -> csm.agent.v1.HostName
-	13, // 15: csm.agent.v1.LinkCheck.attempts:type_name -> csm.agent.v1.AccessAttempt
-	2,  // 16: csm.agent.v1.ProtectionTarget.model:type_name -> csm.agent.v1.TLSSettings
-	18, // 17: csm.agent.v1.ProtectionTarget.declare_time:type_name -> google.protobuf.Timestamp
-	18, // 18: csm.agent.v1.ProtectionTarget.repair_until:type_name -> google.protobuf.Timestamp
-	18, // 19: csm.agent.v1.GuardFacts.declare_time:type_name -> google.protobuf.Timestamp
-	18, // 20: csm.agent.v1.GuardFacts.repair_time:type_name -> google.protobuf.Timestamp
-	17, // 21: csm.agent.v1.ProtectionProofs.proofs:type_name -> csm.agent.v1.ProtectionProof
-	1,  // 22: csm.agent.v1.ProtectionProof.result:type_name -> csm.agent.v1.ProtectionResult
-	18, // 23: csm.agent.v1.ProtectionProof.time:type_name -> google.protobuf.Timestamp
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	12, // 9: csm.agent.v1.DoorFacts.doors:type_name -> csm.agent.v1.Door
+	10, // 10: csm.agent.v1.DoorFacts.host_names:type_name -> csm.agent.v1.HostNameFacts
+	8,  // 11: csm.agent.v1.DoorFacts.listeners:type_name -> csm.agent.v1.ListenerFacts
+	7,  // 12: csm.agent.v1.DoorFacts.overrides:type_name -> csm.agent.v1.Override
+	6,  // 13: csm.agent.v1.DoorFacts.medusa:type_name -> csm.agent.v1.MedusaFacts
+	9,  // 14: csm.agent.v1.ListenerFacts.listeners:type_name -> csm.agent.v1.Listener
+	11, // 15: csm.agent.v1.HostNameFacts.names:type_name -> csm.agent.v1.HostName
+	14, // 16: csm.agent.v1.LinkCheck.attempts:type_name -> csm.agent.v1.AccessAttempt
+	2,  // 17: csm.agent.v1.ProtectionTarget.model:type_name -> csm.agent.v1.TLSSettings
+	19, // 18: csm.agent.v1.ProtectionTarget.declare_time:type_name -> google.protobuf.Timestamp
+	19, // 19: csm.agent.v1.ProtectionTarget.repair_until:type_name -> google.protobuf.Timestamp
+	19, // 20: csm.agent.v1.GuardFacts.declare_time:type_name -> google.protobuf.Timestamp
+	19, // 21: csm.agent.v1.GuardFacts.repair_time:type_name -> google.protobuf.Timestamp
+	18, // 22: csm.agent.v1.ProtectionProofs.proofs:type_name -> csm.agent.v1.ProtectionProof
+	1,  // 23: csm.agent.v1.ProtectionProof.result:type_name -> csm.agent.v1.ProtectionResult
+	19, // 24: csm.agent.v1.ProtectionProof.time:type_name -> google.protobuf.Timestamp
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_migration_proto_init() }
@@ -1983,7 +2083,7 @@ func file_agent_v1_migration_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_migration_proto_rawDesc), len(file_agent_v1_migration_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
