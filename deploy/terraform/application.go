@@ -40,7 +40,7 @@ var applicationKind = kind[application]{
 		"templates":   textSet(optional, "The only templates that its owners may use. Default: any."),
 		"etag":        etagAttribute(),
 		"self_renewal": schema.BoolAttribute{Optional: true, Computed: true,
-			Description: "Let its bundles and certificates renew themselves. Default: as it is, which is false at first."},
+			Description: "Let its bundles and certificates renew themselves. Default: as it is, which is true at first."},
 	},
 	create: func(ctx context.Context, c api.Methods, m application) (application, error) {
 		a, err := c.CreateApplication(ctx, m.Tenant, api.NewApplicationBody{ID: m.Name, Description: m.Description, Owners: m.Owners,

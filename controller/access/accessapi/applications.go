@@ -29,7 +29,7 @@ type ApplicationBody struct {
 	URIs        []string `json:"uris,omitempty" maxItems:"8" doc:"a new application without any gets its SPIFFE ID"`
 	Authority   string   `json:"authority,omitempty" maxLength:"256" example:"main" doc:"the only authority that the owners may use; any of the tenant if empty"`
 	Templates   []string `json:"templates,omitempty" maxItems:"16" doc:"the only templates that the owners may use; any if empty"`
-	SelfRenewal *bool    `json:"selfRenewal,omitempty" doc:"its bundles and certificates may renew themselves; an update without it keeps the value"`
+	SelfRenewal *bool    `json:"selfRenewal,omitempty" doc:"its bundles and certificates may renew themselves; default true, and an update without it keeps the value"`
 }
 
 // provisional is the description of an application that securing has registered. Scripts register theirs afterwards, and must not fail.
@@ -206,8 +206,10 @@ func (s *api) setApplication(ctx context.Context, name string, revision uint64,
 	if b.Authority, err = s.authorityOf(ctx, resource.Segment(name, "tenants"), b.Authority); err != nil {
 		return nil, err
 	}
-	selfRenewal := b.SelfRenewal != nil && *b.SelfRenewal
-	if selfRenewal && !s.Env.Store.InForce(access.SchemaSelfRenewal) {
+
+	canRenew := s.Env.Store.InForce(access.SchemaSelfRenewal)
+	selfRenewal := *cmp.Or(b.SelfRenewal, &canRenew) // only a new application has no value
+	if selfRenewal && !canRenew {
 		return nil, state.NotUpgraded("self-renewal needs a finalized upgrade")
 	}
 	if err := s.propose(ctx, name, &clusterv1.SetApplication{Name: name, SelfRenewal: selfRenewal, Description: b.Description, Owners: b.Owners,

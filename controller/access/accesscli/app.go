@@ -76,7 +76,7 @@ func (v *appFlags) add(c *cobra.Command) {
 	f.StringArrayVar(&v.URIs, "uri", nil, "URI, such as a SPIFFE ID; repeat for more")
 	f.StringVar(&v.Authority, "ca", "", "the only CA that its owners may use (default any of the tenant)")
 	f.StringSliceVar(&v.Templates, "template", nil, "the only templates that its owners may use (default any)")
-	v.SelfRenewal = f.Bool("self-renewal", false, "let its bundles and certificates renew themselves (see csm app refresh)")
+	v.SelfRenewal = f.Bool("self-renewal", false, "let its files renew themselves with csm app refresh; a new application may, unless =false")
 	f.StringVar(&v.Description, "description", "", "what the application is")
 }
 

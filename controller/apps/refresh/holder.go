@@ -181,7 +181,7 @@ func (h *Holder) readApplication(ctx context.Context, q state.Querier, cluster s
 
 func noApplication() error {
 	return fault.New(fault.Refused, "not-an-application", "this certificate was not issued to a registered application").
-		Do("run `csm app create NAME --self-renewal` with its names, then `csm certificate issue --app NAME`")
+		Do("run `csm app create NAME` with its names, then `csm certificate issue --app NAME`")
 }
 
 func (h *Holder) checkAllowed(app access.Application) error {

@@ -31,7 +31,7 @@ type NewBundleBody struct {
 	Keyspace    string   `json:"keyspace,omitempty" maxLength:"48" doc:"the default keyspace of cqlsh and of direct connections"`
 	Datacenter  string   `json:"datacenter,omitempty" maxLength:"128" doc:"the application's local data centre; default: the gateway's"`
 	Gateway     string   `json:"gateway,omitempty" maxLength:"63" doc:"ID of a gateway of the cluster; default: the first that fits"`
-	Validity    string   `json:"validity,omitempty" maxLength:"32" example:"30d" doc:"lifetime of each version; default: the template's"`
+	Validity    string   `json:"validity,omitempty" maxLength:"32" example:"30d" doc:"lifetime of each version; default: a year where CSM can end its access, else the template's"`
 	Spare       bool     `json:"spare,omitempty" doc:"until it is seen in use, renewed or allowed to renew itself, no rotation or disconnect waits for it"`
 	BundleOptions
 }

@@ -49,7 +49,7 @@ func create(a *cli.App) *cobra.Command {
 	f.StringVar(&body.Keyspace, "keyspace", "", "default keyspace of cqlsh and of direct connections")
 	f.StringVar(&body.Datacenter, "datacenter", "", "the application's local data centre (default the gateway's)")
 	f.StringVar(&body.Gateway, "gateway", "", "ID of the cluster's gateway (default the first that fits)")
-	f.StringVar(&body.Validity, "ttl", "", "lifetime of each version, such as 90d (default the template's, 30d)")
+	f.StringVar(&body.Validity, "ttl", "", "lifetime of each version, such as 90d (default a year on a secured cluster, and 30d after a self-renewal)")
 	d.addFlags(c)
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		cluster, err := s.ClusterName("")

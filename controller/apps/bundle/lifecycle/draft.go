@@ -59,6 +59,9 @@ type Draft struct {
 // minValidity is the shortest lifetime that the CA gives. A shorter bundle ends through its role.
 const minValidity = 24 * time.Hour
 
+// revocableValidity keeps an application working whose host renews nothing. A self-renewal asks for the template's lifetime instead.
+const revocableValidity = 365 * 24 * time.Hour
+
 var keyspaceName = regexp.MustCompile(`^\w{0,48}$`)
 
 // Check returns what an order would make, or why it cannot be made. It changes nothing.
@@ -73,14 +76,27 @@ func (s *Service) Check(ctx context.Context, o Order) (*Draft, error) {
 		return nil, err
 	}
 	d.Warnings = d.target.warnings
-	if err := s.draftCertificate(ctx, d); err != nil {
+
+	can, err := s.Database.Capabilities(ctx, o.Spec.Cluster)
+	if err != nil {
 		return nil, err
 	}
-	return d, s.draftLogin(ctx, d)
+	if err := s.draftCertificate(ctx, d, defaultValidity(can, d.target)); err != nil {
+		return nil, err
+	}
+	return d, s.draftLogin(ctx, d, can)
+}
+
+// defaultValidity returns 0 for that of the template. Expiry is the only end of a bundle whose certificate opens a port without its role.
+func defaultValidity(can database.Capabilities, t target) time.Duration {
+	if can.CannotEnd != "" || t.opensInternodePort {
+		return 0
+	}
+	return revocableValidity
 }
 
 // draftCertificate also names the role. The random part keeps the names of ended roles and identities from coming back.
-func (s *Service) draftCertificate(ctx context.Context, d *Draft) error {
+func (s *Service) draftCertificate(ctx context.Context, d *Draft, defaultValidity time.Duration) error {
 	domain, err := s.Authorities.TrustDomain(ctx)
 	if err != nil {
 		return err
@@ -90,7 +106,7 @@ func (s *Service) draftCertificate(ctx context.Context, d *Draft) error {
 	identity := fmt.Sprintf("spiffe://%s/bundle/%s/%s/%s", domain, tenant, id, unique)
 	d.request = issuance.Request{Actor: d.Actor, Tenant: tenant, Authority: d.target.authority, Region: s.Region, CSR: d.CSR,
 		Template: "application", Names: certificate.Names{URIs: []string{identity}}, Reserved: identity, Subject: d.login.Role,
-		Validity: d.Spec.Validity}
+		Validity: d.Spec.Validity, DefaultValidity: defaultValidity}
 	if d.Spec.Temporary() {
 		d.request.Validity = max(minValidity, s.Clock.Until(d.Spec.Until))
 	} else if err := s.limitToApplication(ctx, d); err != nil {
@@ -132,11 +148,7 @@ func (s *Service) limitToApplication(ctx context.Context, d *Draft) error {
 	return nil
 }
 
-func (s *Service) draftLogin(ctx context.Context, d *Draft) error {
-	can, err := s.Database.Capabilities(ctx, d.Spec.Cluster)
-	if err != nil {
-		return err
-	}
+func (s *Service) draftLogin(ctx context.Context, d *Draft, can database.Capabilities) error {
 	d.Login, d.unrevocable, d.Warnings = can.Login, can.CannotEnd, append(d.Warnings, can.Warnings...)
 	if d.unrevocable != "" && !d.AllowUnrevocable {
 		return fault.New(fault.Refused, "cannot-end-access", "CSM could not end this bundle's access: %s", d.unrevocable).

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -31,10 +32,16 @@ type target struct {
 	datacenter string
 	nodes      []bundlefile.Address
 	warnings   []string
+	// opensInternodePort is true if a node takes a bundle as a peer, and no running migration will end that.
+	opensInternodePort bool
 }
 
 func (s *Service) targetOf(ctx context.Context, spec bundle.Spec) (target, error) {
+	var isClosing bool
 	t, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (t target, err error) {
+		if isClosing, err = nodetarget.ClosesInternodePort(ctx, q, spec.Cluster); err != nil {
+			return t, err
+		}
 		trusted, err := trust.TrustOf(ctx, q, spec.Cluster)
 		if err != nil {
 			return t, err
@@ -57,6 +64,7 @@ func (s *Service) targetOf(ctx context.Context, spec bundle.Spec) (target, error
 		return t, err
 	}
 	t.warnings = warningsOf(t.gateway, nodes)
+	t.opensInternodePort = !isClosing && slices.ContainsFunc(nodes, internodeAcceptsBundles)
 	if t.gateway.Name != "" && s.GatewayProblem != nil {
 		if problem, err := s.GatewayProblem(ctx, t.gateway); err != nil {
 			t.warnings = append(t.warnings, "it is unknown whether the gateway is ready: "+fault.From(err).Message)

@@ -25,7 +25,7 @@ func (u user) refreshes(code int, arguments, hook string, parts ...string) {
 func TestABundleRenewsItselfUntilItIsReplacedOrRevoked(t *testing.T) {
 	t.Parallel()
 	u, _ := withDatabase(t)
-	u.prints(0, "app register orders")
+	u.prints(0, "app register orders --self-renewal=false")
 	u.prints(0, "bundle create orders --role shop_reader --ttl 1d --out ~/b.zip")
 	u.refreshes(3, "~/b.zip", "true", "csm app update orders --self-renewal")
 	u.prints(0, "app update orders --self-renewal")
@@ -62,6 +62,18 @@ func TestABundleRenewsItselfUntilItIsReplacedOrRevoked(t *testing.T) {
 	if out := u.prints(0, "certificate search bundle_orders"); strings.Count(out, "revoked") < 4 {
 		t.Errorf("an earlier certificate of the version is not revoked:\n%s", out)
 	}
+}
+
+func TestABundleLastsAYearUntilItsHostRenewsIt(t *testing.T) {
+	t.Parallel()
+	u, _ := withDatabase(t)
+	u.prints(0, "app create orders", "self-renewal:  yes")
+	u.prints(0, "bundle create orders --role shop_reader --out ~/b.zip")
+	u.prints(0, "bundle get orders-prod", "(in 364d)")
+
+	u.refreshes(0, "~/b.zip --force", "true", "ran the hook")
+	u.prints(0, "bundle get orders-prod", "(in 29d)")
+	u.refreshes(0, "~/b.zip", "false", "the files are current")
 }
 
 func TestStoresRenewThemselvesUntilAnyOfTheirCertificatesIsRevoked(t *testing.T) {

@@ -40,7 +40,7 @@ type appFiles struct {
 
 func (f *appFiles) addFlags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.jmxApps, "jmx-app", nil, "like --app, with a login to JMX; medusa and reaper get one with --add jmx-login anyway")
-	c.Flags().BoolVar(&f.selfRenewal, "self-renewal", false, "let the applications' files renew themselves (default: ask, or no)")
+	c.Flags().BoolVar(&f.selfRenewal, "self-renewal", true, "let the applications' files renew themselves; an existing application changes only with this flag")
 }
 
 func (f *appFiles) withJMXApps(apps []string) []string {
@@ -114,27 +114,6 @@ func (x *securing) awaitFiles() {
 			x.files.pending = append(x.files.pending, l.Role)
 		}
 	}
-}
-
-// askAboutRenewal comes before the first pass, which can outlast the operator's attention.
-func (x *securing) askAboutRenewal() (err error) {
-	if !x.isAttended() || x.Cmd.Flags().Changed("self-renewal") {
-		return nil
-	}
-
-	lacksFile := func(role string) bool {
-		has, err := x.hasFile(role)
-		return err == nil && !has
-	}
-	if !slices.ContainsFunc(x.apps, lacksFile) {
-		return nil
-	}
-
-	x.Say("Each application gets a file that lasts 30 days. If it may renew itself, a stolen copy can too, until you revoke it.")
-	if x.files.selfRenewal, err = x.Ask("May the files renew themselves?"); x.files.selfRenewal {
-		return x.Cmd.Flags().Set("self-renewal", "true") // for the command that continues this one
-	}
-	return err
 }
 
 // addApplications gives a cluster that has its roles the applications that it lacks, and their files.
@@ -318,7 +297,7 @@ func (x *securing) keepFile(role string) error {
 		renew = append(renew, "--jmx")
 	}
 	x.Say("%s got its file earlier; for a new one: %s", role, shell.Join(x.withFlags(renew, "context", "tenant")...))
-	if !x.files.selfRenewal {
+	if !x.Cmd.Flags().Changed("self-renewal") {
 		return nil
 	}
 
@@ -334,17 +313,20 @@ func (x *securing) register(id string) (renews bool, err error) {
 	name := x.NameIn("applications", id)
 	app, etag, err := cli.GetForUpdate(x.Session, op.GetApplication(name))
 	renews = app.SelfRenewal != nil && *app.SelfRenewal
+	mustChange := x.Cmd.Flags().Changed("self-renewal") && x.files.selfRenewal != renews
 
 	switch {
 	case fault.Is(err, fault.NotFound):
 		body := api.NewApplicationBody{ID: id, Provisional: true, SelfRenewal: &x.files.selfRenewal}
 		_, _, err = cli.Send(x.Session, op.CreateApplication(x.TenantName(), body))
-	case err == nil && x.files.selfRenewal && !renews:
+	case err != nil, !mustChange:
+		return renews, err
+	default:
 		body := api.ApplicationBody{Description: app.Description, Owners: app.Owners, DNS: app.DNS, IPs: app.IPs, URIs: app.URIs,
-			Authority: app.Authority, Templates: app.Templates, SelfRenewal: new(true)}
+			Authority: app.Authority, Templates: app.Templates, SelfRenewal: &x.files.selfRenewal}
 		_, _, err = cli.Send(x.Session, op.UpdateApplication(name, body).With(op.IfMatch(etag)))
 	}
-	return renews || x.files.selfRenewal, err
+	return x.files.selfRenewal, err
 }
 
 func (x *securing) sayHowToRenew(role string, renews bool) {

@@ -221,9 +221,6 @@ func (x *securing) resumeOrStart() (err error) {
 		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err != nil {
 			return err
 		}
-		if err := x.askAboutRenewal(); err != nil {
-			return err
-		}
 		return x.addApplications(p.Secure)
 	}
 	if x.DryRun || len(p.Blockers) > 0 || !x.Machine() {
@@ -246,9 +243,6 @@ func (x *securing) resumeOrStart() (err error) {
 		return err
 	}
 	if err := x.Confirm(x.change(p)); err != nil || x.DryRun {
-		return err
-	}
-	if err := x.askAboutRenewal(); err != nil {
 		return err
 	}
 	if err := x.addApplications(p.Secure); err != nil {
@@ -331,9 +325,6 @@ func (x *securing) resume() error {
 	}
 	if x.DryRun {
 		return show(x.Session, x.m, x.raw, "")
-	}
-	if err := x.askAboutRenewal(); err != nil {
-		return err
 	}
 	return x.generate(x.Session, x.m.Secure.Stages, x.m.Secure.Roles, x.m.Secure.RolesWritten)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // Since is the schema number that introduces ring migrations. Schema is this package's part of it.
@@ -49,6 +50,16 @@ func EndsAdoption(ctx context.Context, q state.Querier, cluster string) (bool, e
 
 	return state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM ring_migrations WHERE cluster = ? AND end_ms = 0
 		AND run ->> 'State' = 'running' AND NOT run ->> 'Back' AND run ->> '$.Secure.EndsAdoption'`, cluster).Scan(new(int)))
+}
+
+// ClosesInternodePort reports whether a migration of the cluster is on its way to the stage nodes-only.
+func ClosesInternodePort(ctx context.Context, q state.Querier, cluster string) (bool, error) {
+	if in, err := state.InForce(ctx, q, Since); !in {
+		return false, err
+	}
+
+	return state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM ring_migrations, json_each(run, '$.Spec.Doors')
+		WHERE cluster = ? AND end_ms = 0 AND NOT run ->> 'Back' AND value = ?`, cluster, tlschange.NodesOnly).Scan(new(int)))
 }
 
 // Write sets the targets of some nodes of a cluster, and deletes those that are nil. It wakes the streams of the nodes whose targets

@@ -13,7 +13,6 @@ import type { Values } from '@/ui/Fields'
 import { Note } from '@/ui/Page'
 import { useSubjects } from '@/ui/pick'
 import { addGrants, useGrantableClusters } from './GrantAccess'
-import { allowSelfRenewal, selfRenewalField } from './SelfRenewal'
 
 const rights = { 'SELECT,MODIFY': 'Read and write', SELECT: 'Only read' }
 
@@ -80,7 +79,7 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
     const [id, permissions] = [idOf(values), splitList(values.rights)]
     const { superuser, password } = values
     const [name, keyspaces] = [`${tenant}/clusters/${values.cluster}`, splitList(values.keyspaces)]
-    const body = { id, owners: splitLines(values.owners).map(subjectOf), selfRenewal: values.renewal === 'self' }
+    const body = { id, owners: splitLines(values.owners).map(subjectOf) }
 
     const existing = await findApplication(`${tenant}/applications/${id}`)
     if (existing) await refuseConnected(tenant, id, name)
@@ -98,7 +97,6 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
     if (!existing) await call(api.createApplication, tenant, { body })
     else if (body.owners.some((owner) => !existing.owners?.includes(owner)))
       announce(`${id} was registered already, so its owners stay as they are`, 'warn')
-    if (existing && body.selfRenewal && !existing.selfRenewal) await allowSelfRenewal(existing)
 
     const bundle = await call(api.createBundle, tenant, { body: { application: id, cluster: values.cluster ?? '' } })
     announceWarnings(bundle)
@@ -137,7 +135,6 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
           commas: true,
           when: () => !application,
         },
-        { ...selfRenewalField, when: () => mayRegister },
         {
           key: 'superuser',
           label: 'Superuser',

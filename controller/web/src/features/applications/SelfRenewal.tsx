@@ -5,19 +5,11 @@ import { shellQuote } from '@/text/command'
 import { lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { CodeBlock } from '@/ui/CodeBlock'
-import type { Field } from '@/ui/Fields'
 import { Section } from '@/ui/Page'
 
 const risk = 'If it may, a stolen copy can renew itself too, until you revoke it.'
 
-export const selfRenewalField: Field = {
-  key: 'renewal',
-  label: 'May the file renew itself?',
-  description: risk,
-  choices: { hand: 'No: I replace it before it expires', self: 'Yes' },
-}
-
-export function allowSelfRenewal(application: Schemas['Application']) {
+function allowSelfRenewal(application: Schemas['Application']) {
   const { name, description, owners, dns, ips, uris, authority, templates } = application
   const body = { description, owners, dns, ips, uris, authority, templates, selfRenewal: true }
   return call(api.updateApplication, name, { body, headers: { 'If-Match': application.etag } })

@@ -1,7 +1,6 @@
 import { useNavigate } from '@tanstack/react-router'
 import { api, call, type Schemas, useList } from '@/api'
 import { findApplication } from '@/features/applications/ConnectApplication'
-import { allowSelfRenewal, selfRenewalField } from '@/features/applications/SelfRenewal'
 import { announceWarnings } from '@/features/bundles/warnings'
 import { useHolds } from '@/session/permissions'
 import { ancestor, lastId } from '@/text/names'
@@ -28,10 +27,10 @@ export function ApplicationFile({ migration: { cluster, secure, back } }: { migr
   // A bundle of a superuser with another name is refused.
   const roles = secure?.roles?.filter((role) => role !== 'admin' && !hasFile(role)) ?? []
 
-  async function create({ role = '', renewal, jmx }: Values) {
-    const [id, selfRenewal] = [idOf(role), renewal === 'self']
+  async function create({ role = '', jmx }: Values) {
+    const id = idOf(role)
     const existing = await findApplication(`${tenant}/applications/${id}`)
-    if (!existing) await call(api.createApplication, tenant, { body: { id, provisional: true, selfRenewal } })
+    if (!existing) await call(api.createApplication, tenant, { body: { id, provisional: true } })
 
     const body = {
       id: bundleOf(role),
@@ -42,7 +41,6 @@ export function ApplicationFile({ migration: { cluster, secure, back } }: { migr
       allowUnrevocable: stateOf('permissions') === 'skipped',
     }
     const bundle = await call(api.createBundle, tenant, { body })
-    if (existing && selfRenewal && !existing.selfRenewal) await allowSelfRenewal(existing)
     announceWarnings(bundle)
     await navigate({ to: `/${bundle.name}` })
   }
@@ -59,7 +57,6 @@ export function ApplicationFile({ migration: { cluster, secure, back } }: { migr
       hidden={back || roles.length === 0 || stateOf('certificates') !== 'done'}
       fields={[
         { key: 'role', label: 'Application', choices: roles, required: true },
-        selfRenewalField,
         {
           key: 'jmx',
           label: 'Does it use JMX?',
@@ -71,13 +68,7 @@ export function ApplicationFile({ migration: { cluster, secure, back } }: { migr
       ]}
       run={create}
       doneText="Now download the file"
-      command={({ role, renewal, jmx }) => [
-        'cluster',
-        'secure',
-        lastId(cluster),
-        [jmx === 'yes' ? '--jmx-app' : '--app', role],
-        ['--self-renewal', renewal === 'self'],
-      ]}
+      command={({ role, jmx }) => ['cluster', 'secure', lastId(cluster), [jmx === 'yes' ? '--jmx-app' : '--app', role]]}
     />
   )
 }
