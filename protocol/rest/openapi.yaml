@@ -1768,7 +1768,7 @@ components:
           minimum: 0
           type: integer
         selfRenewal:
-          description: its bundles and certificates may renew themselves; an update without it keeps the value
+          description: its bundles and certificates may renew themselves; default true, and an update without it keeps the value
           type: boolean
           x-csm-zero-differs: true
         templates:
@@ -1859,7 +1859,7 @@ components:
             - array
             - "null"
         selfRenewal:
-          description: its bundles and certificates may renew themselves; an update without it keeps the value
+          description: its bundles and certificates may renew themselves; default true, and an update without it keeps the value
           type: boolean
           x-csm-zero-differs: true
         templates:
@@ -10347,7 +10347,7 @@ components:
           description: a later request to create this ID replaces it, unless its description has changed
           type: boolean
         selfRenewal:
-          description: its bundles and certificates may renew themselves; an update without it keeps the value
+          description: its bundles and certificates may renew themselves; default true, and an update without it keeps the value
           type: boolean
           x-csm-zero-differs: true
         templates:
@@ -10426,7 +10426,7 @@ components:
           description: until it is seen in use, renewed or allowed to renew itself, no rotation or disconnect waits for it
           type: boolean
         validity:
-          description: 'lifetime of each version; default: the template''s'
+          description: 'lifetime of each version; default: a year where CSM can end its access, else the template''s'
           examples:
             - 30d
           maxLength: 32
@@ -18317,6 +18317,15 @@ components:
     SecurePlan:
       additionalProperties: false
       properties:
+        applications:
+          description: tools that CSM has found; give each a login and a bundle
+          examples:
+            - - medusa
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         canAdd:
           description: the stages that add takes
           items:

@@ -279,7 +279,7 @@ type Application struct {
 	Name        string    `json:"name"`
 	Owners      []string  `json:"owners,omitzero"` // subjects; each also needs the role developer
 	Revision    int64     `json:"revision"`
-	SelfRenewal bool      `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; an update without it keeps the value
+	SelfRenewal bool      `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; default true, and an update without it keeps the value
 	Templates   []string  `json:"templates,omitzero"`   // the only templates that the owners may use; any if empty
 	UpdateTime  time.Time `json:"updateTime"`
 	URIs        []string  `json:"uris,omitzero"`     // a new application without any gets its SPIFFE ID
@@ -296,7 +296,7 @@ type ApplicationBody struct {
 	DNS         []string `json:"dns,omitzero"` // host names; *.DOMAIN stands for every name below DOMAIN
 	IPs         []string `json:"ips,omitzero"`
 	Owners      []string `json:"owners,omitzero"`      // subjects; each also needs the role developer
-	SelfRenewal *bool    `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; an update without it keeps the value
+	SelfRenewal *bool    `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; default true, and an update without it keeps the value
 	Templates   []string `json:"templates,omitzero"`   // the only templates that the owners may use; any if empty
 	URIs        []string `json:"uris,omitzero"`        // a new application without any gets its SPIFFE ID
 }
@@ -2557,7 +2557,7 @@ type NewApplicationBody struct {
 	IPs         []string `json:"ips,omitzero"`
 	Owners      []string `json:"owners,omitzero"`      // subjects; each also needs the role developer
 	Provisional *bool    `json:"provisional,omitzero"` // a later request to create this ID replaces it, unless its description has changed
-	SelfRenewal *bool    `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; an update without it keeps the value
+	SelfRenewal *bool    `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; default true, and an update without it keeps the value
 	Templates   []string `json:"templates,omitzero"`   // the only templates that the owners may use; any if empty
 	URIs        []string `json:"uris,omitzero"`        // a new application without any gets its SPIFFE ID
 }
@@ -2575,7 +2575,7 @@ type NewBundleBody struct {
 	Owner            *string  `json:"owner,omitzero"`      // the subject that answers for it in access reviews; default: an owner of the application, or else the caller
 	Roles            []string `json:"roles,omitzero"`      // database roles; default: the one named after the application. Others need bundle:grant
 	Spare            *bool    `json:"spare,omitzero"`      // until it is seen in use, renewed or allowed to renew itself, no rotation or disconnect waits for it
-	Validity         *string  `json:"validity,omitzero"`   // lifetime of each version; default: the template's
+	Validity         *string  `json:"validity,omitzero"`   // lifetime of each version; default: a year where CSM can end its access, else the template's
 }
 
 type NewChannel struct {
@@ -4069,17 +4069,18 @@ type SecureClient struct {
 }
 
 type SecurePlan struct {
-	CanAdd    []string         `json:"canAdd,omitzero"`    // the stages that add takes
-	CanSkip   []string         `json:"canSkip,omitzero"`   // the stages that skip takes
-	Clients   []SecureClient   `json:"clients"`            // seen in the last 30 days
-	HostNames []AddedHostNames `json:"hostNames,omitzero"` // add these to the names of the nodes before the start
-	Notes     []string         `json:"notes,omitzero"`     // side effects that need no decision
-	Quiet     string           `json:"quiet"`              // how long clients are watched before each step that could cut them off
-	Restarts  int64            `json:"restarts"`           // of single nodes, in all passes
-	Roles     []string         `json:"roles,omitzero"`     // the roles that the ring has, if CSM can read them
-	SecuredBy string           `json:"securedBy,omitzero"` // the migration that has already done all these stages
-	Stages    []SecureStage    `json:"stages"`
-	Warnings  []string         `json:"warnings"` // the outages, and what a person should decide before the start
+	Applications []string         `json:"applications,omitzero"` // tools that CSM has found; give each a login and a bundle
+	CanAdd       []string         `json:"canAdd,omitzero"`       // the stages that add takes
+	CanSkip      []string         `json:"canSkip,omitzero"`      // the stages that skip takes
+	Clients      []SecureClient   `json:"clients"`               // seen in the last 30 days
+	HostNames    []AddedHostNames `json:"hostNames,omitzero"`    // add these to the names of the nodes before the start
+	Notes        []string         `json:"notes,omitzero"`        // side effects that need no decision
+	Quiet        string           `json:"quiet"`                 // how long clients are watched before each step that could cut them off
+	Restarts     int64            `json:"restarts"`              // of single nodes, in all passes
+	Roles        []string         `json:"roles,omitzero"`        // the roles that the ring has, if CSM can read them
+	SecuredBy    string           `json:"securedBy,omitzero"`    // the migration that has already done all these stages
+	Stages       []SecureStage    `json:"stages"`
+	Warnings     []string         `json:"warnings"` // the outages, and what a person should decide before the start
 }
 
 type SecureProgress struct {
