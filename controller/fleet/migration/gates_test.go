@@ -55,6 +55,7 @@ var hazardsOfARestart = map[string]hazard{
 // beforeLastPass returns a ring whose links are encrypted, and whose run needs one pass.
 func beforeLastPass(t *testing.T, inPods bool) *ring {
 	r := withDoors(t, stock.After(tlschange.Encrypt, false))
+	r.spec.Skip = append(r.spec.Skip, tlschange.NodesOnly)
 	if inPods {
 		r.makePods(r.nodes...)
 	}

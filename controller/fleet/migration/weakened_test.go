@@ -46,7 +46,8 @@ func TestSecuringDeclaresWhatItDidNotSkip(t *testing.T) {
 	r.must(err)
 
 	want := slices.DeleteFunc(protection.Names(), func(name string) bool {
-		return name == tlschange.AuditLogOn || slices.Contains(protection.Doors, name) // these agents report no doors
+		p := tlschange.ProtectionNamed(name)
+		return name == tlschange.AuditLogOn || p.IsDoor || p.IsExtra // these agents report no doors
 	})
 	if got := target.Protection.GetRequired(); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

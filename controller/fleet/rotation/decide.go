@@ -46,12 +46,19 @@ func (g Gates) Decide(v View) Decision {
 	if v.Paused {
 		return Decision{Action: Wait, Reasons: []Reason{{Code: "paused", Message: "a person paused it", Remedy: "`csm rotation resume`"}}}
 	}
+	if v.Phase == phases.Reissued && v.IsRetireConfirmed {
+		// Securing restarts each node, which ends the old connections.
+		if reasons := g.Without("links").Ask(StepRetire, v, ""); len(reasons) > 0 {
+			return Decision{Action: Wait, Reasons: reasons}
+		}
+		return Decision{Action: Enter, Next: phases.Retire}
+	}
 	if v.Phase == phases.Reissued {
 		reasons := g.Ask(StepRetire, v, "")
 		if stage, nodes := nextToClose(v); len(nodes) > 0 && v.mayCloseLinks() {
 			return Decision{Action: Cycle, Nodes: nodes, Stage: stage, Reasons: reasons}
 		}
-		if v.relaxes(relaxByHand) || v.IsRetireConfirmed {
+		if v.relaxes(relaxByHand) {
 			if len(reasons) == 0 {
 				return Decision{Action: Enter, Next: phases.Retire}
 			}

@@ -36,6 +36,21 @@ func goodExcept(p phases.Phase, change func(*View, *Member, *Store)) View {
 	return v
 }
 
+func TestSecuringRetiresATakeOverUnlessAClientMayNeedTheWayBack(t *testing.T) {
+	action := func(isConfirmed bool, change func(*View)) Action {
+		v := good(phases.Reissued)
+		v.Kind, v.IsRetireConfirmed = Takeover, isConfirmed
+		change(&v)
+		return All().Decide(v).Action
+	}
+
+	checkOutcomes(t, map[string]outcome{
+		"no securing":                  {action(false, func(*View) {}), Wait},
+		"a securing":                   {action(true, func(*View) {}), Enter},
+		"a client has not reconnected": {action(true, func(v *View) { v.Seen = awaits(v.Members[0].Node) }), Wait},
+	})
+}
+
 func TestAGateIsSkippedOnlyWhereItProtectsNothing(t *testing.T) {
 	n1, n3 := good(phases.Reissue).Members[0].Node, good(phases.Reissue).Members[2].Node
 	closed := func(step Step, who string, change func(*View, *Member, *Store)) (codes []string) {

@@ -49,9 +49,6 @@ func (r row) kind() hosts.Kind {
 }
 
 func (r row) expected() (want expected) {
-	if r.kind().HasTLS() { // the adoption keeps its way back
-		want.off = append(want.off, "nodes-only")
-	}
 	if r[goal] == "passwords" {
 		want.off = append(want.off, "client-certificates")
 	}
@@ -87,9 +84,6 @@ func (s halfSecured) tell() {
 	s.must(s.checkWork("secured"))
 	s.must(s.eventually(func() error { return errors.Join(s.checkNodes(), s.checkProtections()) }))
 
-	if s.cluster.HasTLS() { // until then, the adoption waits for a person
-		s.retire()
-	}
 	s.must(s.eventually(s.checkSecured))
 	s.checkRepeat()
 	s.checkApplication(plan)

@@ -50,15 +50,16 @@ func (s system) certificateOf(store string) *tls.Certificate {
 
 func TestDoorsCloseUnderLoadAndReopen(t *testing.T) {
 	s := start(t, plainring.Options{Nodes: 3, Env: true})
-	s.prints(withoutRoles+",nodes-only,jmx,post-quantum", "--add nodes-only")
+	s.prints(withoutRoles+",nodes-only,jmx,post-quantum", "Still open")
 	client := s.clientTLS()
 	load, err := plainring.StartLoad(s.ctx, s.Driver(client))
 	s.must(err)
 	defer load.Stop()
 
-	s.prints(withoutRoles+" --dry-run", "restarts: none")
+	s.prints(withoutRoles+",nodes-only --dry-run", "restarts: none")
 	s.allAnswer("an application", &client.Certificates[0], accepted)
-	s.prints(withoutRoles+" --add nodes-only,endpoints,jmx,post-quantum", "every node chose X25519MLKEM768")
+	s.prints(withoutRoles+" --add endpoints,jmx,post-quantum", "every node chose X25519MLKEM768")
+	s.prints(withoutRoles, "every node refused a node's certificate from another address")
 	s.allAnswer("the CQL port", s.certificateOf("node"), refused)
 	s.replacePeerCA()
 

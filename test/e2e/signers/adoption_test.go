@@ -53,10 +53,9 @@ func TestClientsOfAnAdoptedRingSeeOnlyTheCompanysCA(t *testing.T) {
 	s.prints(0, adopt+" --timeout 5m", "shop is managed")
 	s.awaitLeaf(ca.certificate("last.pem"))
 	s.wantInternodeOfCSM()
-	s.prints(0, "rotation retire --reason test --wait --timeout 5m --plan "+s.hashOf("rotation retire --dry-run --wait"))
 
-	t.Log("== the internode port gets the peer CA")
-	s.prints(0, secureCommand+" --add nodes-only", "every node refused the CA of applications")
+	t.Log("== the adoption ends, and the internode port gets the peer CA")
+	s.prints(0, secureCommand, "every node refused the CA of applications")
 	s.awaitLeaf(ca.certificate("last.pem"))
 	must(t, plainring.Connects(s.Driver(s.client)))
 

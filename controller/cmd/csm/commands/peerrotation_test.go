@@ -74,7 +74,7 @@ func TestAClusterWithoutAPeerCAHasNoneToReplace(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1").Install()
-	u.prints(3, "rotation plan -c prod --internode", "--add nodes-only")
+	u.prints(3, "rotation plan -c prod --internode", "csm cluster secure prod")
 }
 
 func TestALeakedPeerCAIsRevokedAndReplacedInAnEmergency(t *testing.T) {

@@ -61,8 +61,8 @@ func TestASharedKeystoreOfCSMStillRenews(t *testing.T) {
 	if err := n.checkOwnLeaf(); err != nil {
 		t.Errorf("got %v, want a certificate of CSM until nodes-only is done", err)
 	}
-	if got := n.finding("cql-ca-unused").Next; !strings.Contains(got, "--add nodes-only") {
-		t.Errorf("got the remedy %q, want nodes-only", got)
+	if got := n.finding("cql-ca-unused").Next; !strings.Contains(got, "csm cluster secure") {
+		t.Errorf("got the remedy %q, want csm cluster secure", got)
 	}
 }
 
