@@ -192,7 +192,7 @@ func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
 		return r.errWrongState("--restart", "the first pass back has not begun")
 	}
 	for _, client := range c.AllowClients {
-		network, err := networkOf(client)
+		network, err := f.networkOf(client)
 		if err != nil {
 			return err
 		}
@@ -249,13 +249,13 @@ func (r *run) setRunning(f facts) {
 	r.requestHealth(f)
 }
 
-func networkOf(client string) (string, error) {
+func (f facts) networkOf(client string) (string, error) {
 	if a, err := netip.ParseAddr(client); err == nil {
 		client = fmt.Sprintf("%s/%d", a.Unmap(), a.Unmap().BitLen())
 	}
 	p, err := netip.ParsePrefix(client)
 	switch {
-	case client == allClients:
+	case client == allClients, client == medusa && f.isRelease13:
 		return client, nil
 	case err != nil:
 		return "", fault.New(fault.Invalid, "bad-client", "%.64q is not an address or a network", client).Do("write 10.1.2.3, 10.1.0.0/16 or all")

@@ -60,6 +60,7 @@ var gates = []gate{
 	// Their clients. A node that crashes starts with its edited file, so these gates hold the edit.
 	{at: beforePass | beforeEdit | beforePatch, judge: step.jmxUsers, added: beforeEdit | beforePatch},
 	{at: beforePass | beforeEdit | beforePatch, judge: step.refusedClients, added: beforeEdit | beforePatch},
+	{at: beforePass | beforeEdit | beforeRetire, judge: step.stoppedBackups},
 	{at: beforeEdit | beforePatch, judge: step.rolesWithoutRights},
 	{at: beforeEdit, judge: step.clientsWithoutCanary},
 	{at: beforeEdit, judge: step.wrongPasswords},

@@ -59,7 +59,7 @@ type run struct {
 	Asleep bool `json:",omitempty"`
 	// All nodes have listed their clients from Watched until Listed, with no gap longer than maxListingGap.
 	Watched, Listed int64
-	// Allowed holds the clients that do not block the next pass, as networks or allClients.
+	// Allowed holds the clients that do not block the next pass, as networks, allClients or medusa.
 	Allowed []string
 	// Excused are those that were allowed when the current pass began.
 	Excused []string `json:",omitempty"`

@@ -24,6 +24,8 @@ type SecurePlan struct {
 	Roles     []string         `json:"roles,omitempty" doc:"the roles that the ring has, if CSM can read them"`
 	HostNames []AddedHostNames `json:"hostNames,omitempty" doc:"add these to the names of the nodes before the start"`
 
+	Applications []string `json:"applications,omitempty" example:"medusa" doc:"tools that CSM has found; give each a login and a bundle"`
+
 	CanSkip []string `json:"canSkip,omitempty" doc:"the stages that skip takes"`
 	CanAdd  []string `json:"canAdd,omitempty" doc:"the stages that add takes"`
 
@@ -138,7 +140,7 @@ func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
 	a := d.advise(p)
 	v := &SecurePlan{Stages: d.describeStages(), Restarts: p.countRestarts(), Quiet: d.Spec.Quiet.String(), Warnings: a.warnings,
 		Notes: a.notes, Clients: []SecureClient{}, HostNames: d.addedHostNames(), isIncomplete: len(blindNodes(d.facts, true)) > 0}
-	v.brief = len(d.briefClients())
+	v.brief, v.Applications = len(d.briefClients()), d.foundApplications()
 	v.CanSkip, v.CanAdd = stageNames(func(*stage) bool { return true }), stageNames((*stage).canBeAdded)
 	if d.roles != nil {
 		v.Roles = d.roles.Names

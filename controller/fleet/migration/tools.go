@@ -5,22 +5,15 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // knownTools are those that agents recognise. name is also the value of --app.
 var knownTools = []struct{ name, title, stops string }{
-	{"medusa", "Medusa", "backups"},
+	{medusa, "Medusa", "backups"},
 	{"reaper", "Reaper", "repairs"},
 	{"spark", "the Spark connector", "jobs"},
 	{"dsbulk", "DSBulk", "loads"},
-}
-
-// hasMedusa reports whether an agent has found Medusa on its node. Apply does not read d.reported, so a choice that depends on it
-// must go into the Spec.
-func (d *draft) hasMedusa() bool {
-	return slices.ContainsFunc(d.reported, func(n hostnames.Node) bool { return n.Instance.HasMedusa })
 }
 
 // adviseOnTools names the jobs and tools that the run would stop, each with the option that keeps it working.
@@ -40,12 +33,15 @@ func (d *draft) adviseOnTools(a *advice) {
 			a.warn("%s %s. Its %s stop unless it uses the file that `--app %s` writes", tool.title, where, tool.stops, tool.name)
 		}
 	}
+	if d.hasMedusa() && d.isRelease13 {
+		a.warn("the last pass waits until medusa.ini names a bundle on each node with Medusa (docs/guides/tools.md#medusa)")
+	}
 	d.adviseOnHistory(a)
 }
 
 // locateTool returns the best evidence of a tool, or "".
 func (d *draft) locateTool(name string) string {
-	if name == "medusa" && d.hasMedusa() {
+	if name == medusa && d.hasMedusa() {
 		var nodes []string
 		for _, n := range d.reported {
 			if n.Instance.HasMedusa {

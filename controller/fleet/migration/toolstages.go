@@ -33,9 +33,9 @@ func (d *draft) closingJMXIsFree() bool {
 
 func (d *draft) warnOfJMXLogin(a *advice) {
 	file := path.Join(pathsOf(&d.nodes[0]).StoreFolder, tlschange.JMXLoginFile)
-	a.warn("from the last pass on, JMX needs a login, also on the node: `nodetool -u %s -pwf %s`. Without one, Medusa makes empty backups "+
-		"and reports success. Give each tool a file with `--jmx-app NAME`; if it has one, `csm bundle renew BUNDLE --jmx` adds the login, "+
-		"and Medusa then needs `run.sh --edit` again",
+	a.warn("from the last pass on, JMX needs a login, also on the node: `nodetool -u %s -pwf %s`. "+
+		"Give each tool a file with `--jmx-app NAME`; if it has one, `csm bundle renew BUNDLE --jmx` adds the login. "+
+		"Without one, Medusa makes empty backups, so the pass waits where CSM finds it",
 		tlschange.JMXAgentUser, file)
 	a.note("remote JMX sends its passwords in clear, so the verdict is \"At risk\" until you turn on its TLS (docs/guides/doors.md#jmx-over-tls)")
 }

@@ -61,7 +61,8 @@ func (n Node) Conditions(d Declared, now time.Time) []health.Condition {
 	if len(required) == 0 {
 		return n.portConditions(d, nil)
 	}
-	return slices.Concat(n.losses(required), n.fileProblems(required, model, now), n.portConditions(d, required), n.untested(required, now))
+	return slices.Concat(n.losses(required), n.fileProblems(required, model, now), n.portConditions(d, required), n.untested(required, now),
+		n.lockedOutBackups(required))
 }
 
 func (n Node) clusterID() string { return resource.Segment(n.Name, "clusters") }

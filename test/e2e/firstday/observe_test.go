@@ -14,8 +14,6 @@ func TestAnApplicationEndsWithThePermissionsThatItUses(t *testing.T) {
 	fullOnly(t)
 	m := newStockMachine(t, 1)
 	securing := m.secureStockCassandra(" --app orders")
-	securing.await(`May the files renew themselves\? `)
-	securing.press("n\n")
 	securing.exits(0)
 	m.issueClientCertificate()
 	session := func(role string) func(string) error {

@@ -167,3 +167,16 @@ func TestTheRingDecidesHowABundleLogsIn(t *testing.T) {
 		}
 	}
 }
+
+func TestABundleLastsAYearOnlyIfDroppingItsRoleEndsItsAccess(t *testing.T) {
+	t.Parallel()
+	if got := defaultValidity(database.Capabilities{}, target{}); got != revocableValidity {
+		t.Errorf("on a secured cluster: got %s, want a year", got)
+	}
+	if got := defaultValidity(database.Capabilities{CannotEnd: "no permissions"}, target{}); got != 0 {
+		t.Errorf("without permissions: got %s, want the template's", got)
+	}
+	if got := defaultValidity(database.Capabilities{}, target{opensInternodePort: true}); got != 0 {
+		t.Errorf("with an open internode port: got %s, want the template's", got)
+	}
+}

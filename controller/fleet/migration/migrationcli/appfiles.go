@@ -43,8 +43,8 @@ func (f *appFiles) addFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&f.selfRenewal, "self-renewal", true, "let the applications' files renew themselves; an existing application changes only with this flag")
 }
 
-func (f *appFiles) withJMXApps(apps []string) []string {
-	for _, name := range f.jmxApps {
+func withNames(apps, names []string) []string {
+	for _, name := range names {
 		if !slices.Contains(apps, name) {
 			apps = append(apps, name)
 		}

@@ -65,7 +65,7 @@ func resumeCommand(a *cli.App) *cobra.Command {
 		func(name string, c api.MigrationControl) op.Request[api.Migration] {
 			return op.ResumeMigration(name, api.MigrationResume{Reason: c.Reason, AllowClients: clients, Restart: nodes, Quiet: quiet})
 		})
-	c.Flags().StringSliceVar(&clients, "allow-client", []string{}, "address or network of clients that do not block the next pass, or all")
+	c.Flags().StringSliceVar(&clients, "allow-client", []string{}, "address or network of clients that do not block the next pass, all, or medusa")
 	c.Flags().StringVar(&quiet, "quiet-period", "", "shorten the present quiet period and all later ones to this")
 	c.Flags().StringSliceVar(&nodes, "restart", []string{}, "restart this node once more, so that its links are dialled again")
 	return c

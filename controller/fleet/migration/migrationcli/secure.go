@@ -81,7 +81,7 @@ func Secure(a *cli.App, adopt Adopt, create CreateBundle) *cobra.Command {
 			return err
 		}
 		x.Session, s.Reason = s, cli.Pick(s.Reason, "csm cluster secure")
-		x.apps = x.files.withJMXApps(x.apps)
+		x.apps = withNames(x.apps, x.files.jmxApps)
 		if err := cmp.Or(x.out.load(s), x.load(resource.Last(x.cluster))); err != nil {
 			return err
 		}
@@ -216,6 +216,7 @@ func (x *securing) resumeOrStart() (err error) {
 		return err
 	}
 
+	x.apps = withNames(x.apps, p.Secure.Applications)
 	x.warnOfKeptStages(p.Secure.Stages)
 	if p.Secure.SecuredBy != "" && !x.DryRun {
 		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err != nil {

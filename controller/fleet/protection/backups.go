@@ -1,0 +1,30 @@
+package protection
+
+import (
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+var backupsLockedOut = health.Define(health.Kind{Type: "backups-locked-out", Scope: health.Node, Severity: health.Error,
+	Check: health.CheckCassandra, Doc: "Medusa lacks the TLS settings or the login to JMX that its secured node demands."})
+
+// lockedOutBackups reports only what medusa.ini plainly lacks, because Medusa also works with a certificate and a role of the operator's.
+func (n Node) lockedOutBackups(required []string) []health.Condition {
+	medusa := n.Facts.GetDoors().GetMedusa()
+	if !medusa.GetIsRead() {
+		return nil
+	}
+
+	const edit = "; then unpack the file on the node, and run its `run.sh --edit /etc/medusa/medusa.ini`. If you do not use Medusa, remove medusa.ini"
+	switch id := n.clusterID(); {
+	case slices.Contains(required, tlschange.ClientTLS) && !medusa.HasTls:
+		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s has no TLS settings, so its backups fail", n.id()).
+			Fix("run {}"+edit, "csm cluster secure "+id+" --app medusa")}
+	case slices.Contains(required, tlschange.JMXLogin) && !medusa.HasJmxLogin:
+		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s has no login to JMX, so its backups are empty", n.id()).
+			Fix("run {}"+edit, "csm bundle renew "+id+"-medusa --jmx")}
+	}
+	return nil
+}
