@@ -51,6 +51,7 @@ var gates = []gate{
 	{at: beforeRestart, judge: step.weakerFiles},
 
 	// Their links.
+	{at: beforePass, judge: step.unfinishedAdoption},
 	{at: beforePass, judge: step.failedHandshakes},
 	{at: beforePass, judge: step.unknownLinks},
 	{at: beforePass | beforeRestart | beforePatch, judge: step.plaintextLinks, added: beforeRestart | beforePatch},
@@ -59,6 +60,7 @@ var gates = []gate{
 	// Their clients. A node that crashes starts with its edited file, so these gates hold the edit.
 	{at: beforePass | beforeEdit | beforePatch, judge: step.jmxUsers, added: beforeEdit | beforePatch},
 	{at: beforePass | beforeEdit | beforePatch, judge: step.refusedClients, added: beforeEdit | beforePatch},
+	{at: beforePass | beforeEdit | beforeRetire, judge: step.stoppedBackups},
 	{at: beforeEdit | beforePatch, judge: step.rolesWithoutRights},
 	{at: beforeEdit, judge: step.clientsWithoutCanary},
 	{at: beforeEdit, judge: step.wrongPasswords},

@@ -59,7 +59,7 @@ type run struct {
 	Asleep bool `json:",omitempty"`
 	// All nodes have listed their clients from Watched until Listed, with no gap longer than maxListingGap.
 	Watched, Listed int64
-	// Allowed holds the clients that do not block the next pass, as networks or allClients.
+	// Allowed holds the clients that do not block the next pass, as networks, allClients or medusa.
 	Allowed []string
 	// Excused are those that were allowed when the current pass began.
 	Excused []string `json:",omitempty"`
@@ -105,6 +105,8 @@ type securing struct {
 	Stepwise bool `json:",omitempty"`
 	// ThroughAgents is true if the controllers reach the nodes without TLS through their agents, so that the roles come first.
 	ThroughAgents bool `json:",omitempty"`
+	// EndsAdoption is true if the take-over must be retired before the first pass. Package nodetarget reads it by this name.
+	EndsAdoption bool `json:",omitempty"`
 	// StoragePort is the internode port of all nodes, if the run has the stage restore-port.
 	StoragePort string `json:",omitempty"`
 	// Created and Covered are as in RecordMigrationRoles.

@@ -26,6 +26,7 @@ type SecurePlan struct {
 
 	Unchosen     []string `json:"unchosen,omitempty" doc:"the logins that lose their access, unless setLogins keeps them"`
 	HasSuperuser bool     `json:"hasSuperuser,omitempty" doc:"CSM has its own superuser on the ring, so the run needs no password"`
+	Applications []string `json:"applications,omitempty" example:"medusa" doc:"tools that CSM has found; give each a login and a bundle"`
 
 	CanSkip []string `json:"canSkip,omitempty" doc:"the stages that skip takes"`
 	CanAdd  []string `json:"canAdd,omitempty" doc:"the stages that add takes"`
@@ -142,7 +143,7 @@ func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
 	a := d.advise(p)
 	v := &SecurePlan{Stages: d.describeStages(), Restarts: p.countRestarts(), Quiet: d.Spec.Quiet.String(), Warnings: a.warnings,
 		Notes: a.notes, Clients: []SecureClient{}, HostNames: d.addedHostNames(), isIncomplete: len(blindNodes(d.facts, true)) > 0}
-	v.brief = len(d.briefClients())
+	v.brief, v.Applications = len(d.briefClients()), d.foundApplications()
 	v.CanSkip, v.CanAdd = stageNames(func(*stage) bool { return true }), stageNames((*stage).canBeAdded)
 	if d.roles != nil {
 		v.Roles, v.HasSuperuser = d.roles.Names, d.roles.HasOwnSuperuser
@@ -188,7 +189,7 @@ func (d *draft) addsNothingTo(earlier *run) bool {
 	lostReplicas := s.runs(StageReplication) && d.requires(tlschange.RoleReplicas)
 	rolesDiffer := d.roles != nil && len(d.roleStages()) > 0 || s.runs(StageRetire) || lostReplicas
 	isForgotten := len(d.required) > len(d.cluster.Declared.Required) // after a restore, only the agents know some protections
-	return !rolesDiffer && !isForgotten && !slices.ContainsFunc(d.promised(), func(name string) bool { return !d.requires(name) })
+	return !rolesDiffer && !isForgotten && !slices.ContainsFunc(d.cluster.InForce(d.promised()), func(name string) bool { return !d.requires(name) })
 }
 
 func (r *run) needsOf(c ring.Client, impact clientImpact) []string {

@@ -67,7 +67,7 @@ func Secure(a *cli.App, adopt Adopt, create CreateBundle) *cobra.Command {
 			"  csm cluster secure prod-eu --app orders --manifest dc1.yaml --out-dir patches"}
 	flags := c.Flags()
 	flags.StringSliceVar(&x.body.Skip, "skip", nil, "leave out a stage of the plan, such as client-certificates, and those that need it")
-	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan leaves out or only offers, such as nodes-only or restore-port")
+	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan leaves out or only offers, such as jmx-login or restore-port")
 	flags.StringVar(&x.body.Quiet, "quiet-period", "", "how long clients are watched before a stage (default 24h; 0s in a trial or for one unused node)")
 	flags.StringArrayVar(&x.body.Windows, "window", nil, "maintenance window in which nodes restart, UTC: 'Mon-Fri 01:00-05:00'")
 	cli.CompleteFlag(c, "skip", slices.Concat(basicStages, addableStages)...)
@@ -81,7 +81,7 @@ func Secure(a *cli.App, adopt Adopt, create CreateBundle) *cobra.Command {
 			return err
 		}
 		x.Session, s.Reason = s, cli.Pick(s.Reason, "csm cluster secure")
-		x.apps = x.files.withJMXApps(x.apps)
+		x.apps = withNames(x.apps, x.files.jmxApps)
 		if err := cmp.Or(x.out.load(s), x.load(resource.Last(x.cluster))); err != nil {
 			return err
 		}
@@ -216,12 +216,10 @@ func (x *securing) resumeOrStart() (err error) {
 		return err
 	}
 
+	x.apps = withNames(x.apps, p.Secure.Applications)
 	x.warnOfKeptStages(p.Secure.Stages)
 	if p.Secure.SecuredBy != "" && !x.DryRun {
 		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err != nil {
-			return err
-		}
-		if err := x.askAboutRenewal(); err != nil {
 			return err
 		}
 		return x.addApplications(p.Secure)
@@ -246,9 +244,6 @@ func (x *securing) resumeOrStart() (err error) {
 		return err
 	}
 	if err := x.Confirm(x.change(p)); err != nil || x.DryRun {
-		return err
-	}
-	if err := x.askAboutRenewal(); err != nil {
 		return err
 	}
 	if err := x.addApplications(p.Secure); err != nil {
@@ -331,9 +326,6 @@ func (x *securing) resume() error {
 	}
 	if x.DryRun {
 		return show(x.Session, x.m, x.raw, "")
-	}
-	if err := x.askAboutRenewal(); err != nil {
-		return err
 	}
 	return x.generate(x.Session, x.m.Secure.Stages, x.m.Secure.Roles, x.m.Secure.RolesWritten)
 }
