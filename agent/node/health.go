@@ -313,7 +313,7 @@ func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agent
 	h.Probes, h.SingleReplica, h.Placement, h.Reason, h.Unprobed = ring.Probes, ring.SingleReplica, ring.Placement, ring.Reason, ring.Unprobed
 	h.Keyspaces = ring.Keyspaces
 	n.health.tools.Find(ctx, conn, c.Seen)
-	if inst.RunningAuthenticator() == "AllowAllAuthenticator" && inst.IsSeed() {
+	if running := (tlschange.Settings{Authenticator: inst.RunningAuthenticator()}); !running.HasLogins() && inst.IsSeed() {
 		c.Logins = survey.Logins(ctx, conn)
 	}
 	if ring.Reason == "cql-not-granted" && first == nil {

@@ -106,6 +106,8 @@ func (s *Service) settle(ctx context.Context, cluster string, through []ringdb.N
 		return settlement{}, err
 	}
 
+	s.handOverEnding(ctx, r, node, actual, all)
+
 	pace := s.paceOf(cluster)
 	now := &round{incomplete: pace.see(all, s.Clock.Now()), cacheTime: max(actual.CacheTime, r.Status.EndsWithin)}
 	plan, waits := diff(actual, all), map[string][]string{}

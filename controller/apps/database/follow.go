@@ -79,6 +79,29 @@ func (s *Service) follow(ctx context.Context, cluster string) error {
 	return err
 }
 
+// handOverEnding precedes the end of bundles' logins, because follow may not have seen what they created last. A failure must not
+// delay that end, so it is only logged.
+func (s *Service) handOverEnding(ctx context.Context, r *ring, node ringdb.Node, actual *roles.Ring, all []Role) {
+	superuser := s.newSuperuserSession(r.Cluster)
+	defer superuser.close()
+
+	for _, role := range all {
+		if role.Source != FromBundle || role.Live() || len(actual.Permissions[role.Name]) == 0 {
+			continue
+		}
+
+		b, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (bundle.Bundle, error) {
+			return bundle.Get(ctx, q, role.Holder)
+		})
+		if err == nil {
+			err = s.handOver(ctx, r, node, superuser, bundleLogin{Role: role, application: resource.Last(b.Application)}, actual)
+		}
+		if err != nil {
+			s.Logger.WarnContext(ctx, "failed to pass on what a bundle created", "cluster", r.Cluster, "role", role.Name, "error", err)
+		}
+	}
+}
+
 func (s *Service) handOver(ctx context.Context, r *ring, node ringdb.Node, superuser *superuserSession, l bundleLogin, actual *roles.Ring) error {
 	for _, h := range actual.Handovers(l.Name, l.application, l.siblings) {
 		if !h.Possible {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -34,12 +35,18 @@ const lossesWithin = 5 * time.Second
 
 // Losses names the logins that lose access if edit changes a role, or if the role ends where edit is nil. A ring that
 // cannot be read is no error, because it must not stop a revocation.
-func (s *Service) Losses(ctx context.Context, changed Role, edit func(*roles.Spec)) ([]string, error) {
-	cluster, role := resource.Parent(changed.FullName), changed.Name
-	recorded, err := s.Roles(ctx, cluster)
-	if err != nil || !changed.Live() {
+func (s *Service) Losses(ctx context.Context, cluster, role string, edit func(*roles.Spec)) ([]string, error) {
+	changed, err := s.OwnedRole(ctx, RoleName(cluster, role))
+	if fault.Is(err, fault.NotFound) || err == nil && !changed.Live() {
+		return nil, nil
+	} else if err != nil {
 		return nil, err
 	}
+	recorded, err := s.Roles(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, lossesWithin)
 	defer cancel()
 	actual, err := s.ReadRing(ctx, cluster)

@@ -95,6 +95,11 @@ func (s Status) rolesWithOldPasswords() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Passwords)), func(name string) bool { return !s.Passwords[name].IsOld })
 }
 
+// Superusers returns those whose passwords people hold.
+func (s Status) Superusers() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Passwords)), func(name string) bool { return s.Passwords[name].IsOwned })
+}
+
 // excessAccess describes, by role, the first access that a plan would take away.
 func excessAccess(plan roles.Plan) map[string]string {
 	excess := map[string]string{}

@@ -124,7 +124,7 @@ func TestAnApplicationIsSetUpOnce(t *testing.T) {
 		s.run("app", "create", "orders")
 		s.run("bundle", "create", "orders", "--out", "own.zip")
 
-		s.run("cluster", "secure", "shop", "--yes", "--app", "Spark Jobs", "--app", "unused")
+		s.run("cluster", "secure", "shop", "--yes", "--app", "Spark Jobs", "--grant", "Spark Jobs=shop", "--app", "unused")
 		s.must(plainring.Exec(s.awaitFile("spark-jobs").driver, writeOrder))
 
 		s.run("ca", "create", "next", "--region", "eu")

@@ -96,17 +96,14 @@ func (s system) awaitDefaultRole() {
 	s.must(node.Process().Settle(s.ctx, time.Second, func() bool { return len(node.Lines(0, "Created default superuser")) > 0 }))
 }
 
-func TestALostPasswordWithoutTheDefaultRoleNeedsARollback(t *testing.T) {
+func TestALostPasswordNeedsNoDefaultRole(t *testing.T) {
 	s := start(t, plainring.Options{Nodes: 1, JVM: []string{"-Dcassandra.superuser_setup_delay_ms=3600000"}})
 	s.secureUntil(inPass(3), "--app", "shop")
 	s.waitsFor("passwords-needed")
 	lost, err := s.SavedPasswords()
 	s.must(errors.Join(err, os.Remove(s.PasswordFile())))
-	s.secureFails("csm migration rollback", "--app", "shop")
 
-	s.must(s.Control(s.ctx, "rollback"))
-	s.until(plainring.State("rolled-back"))
-	s.secured("--new-superuser", "dba")
+	s.secured("--app", "shop")
 	s.must(plainring.Exec(s.Login(s.clientTLS(), "shop", lost["shop"]), createShop, createTable, writeOrder))
 }
 

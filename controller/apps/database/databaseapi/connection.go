@@ -27,6 +27,7 @@ type Database struct {
 	Keyspaces  []string            `json:"keyspaces,omitempty" doc:"only in the answer to setUp: the keyspaces that it granted to CSM"`
 
 	HasSuperuser  bool                    `json:"hasSuperuser,omitempty" doc:"the latest survey found CSM's own superuser"`
+	Superusers    []string                `json:"superusers,omitempty" doc:"those with a password that the latest survey found, without CSM's and personal ones"`
 	UnknownLogins []database.UnknownLogin `json:"unknownLogins,omitempty" doc:"the first logins that wait for a confirmation"`
 }
 
@@ -123,7 +124,7 @@ func (s api) database(ctx context.Context, cluster string, asked DatabaseLogin) 
 	}
 	d := Database{Name: database.Name(cluster), Role: c.Role, Authority: c.Authority, Setup: append([]string{}, setup...), State: "ready",
 		Login: c.Status.Login, EndsWithin: c.Status.EndsWithin.Seconds(), Roles: counts[cluster], Conditions: c.Conditions(counts[cluster]),
-		HasSuperuser: c.Status.HasSuperuser, UnknownLogins: c.Status.UnknownLogins}
+		HasSuperuser: c.Status.HasSuperuser, Superusers: c.Status.Superusers(), UnknownLogins: c.Status.UnknownLogins}
 	if c.Status.Problem != "" {
 		d.State = "unreachable"
 	} else if c.Status.Login == "" {

@@ -114,7 +114,7 @@ func (s api) describeLosses(ctx context.Context, c *rest.Call, p *plan.Plan, edi
 	if err != nil {
 		return err
 	}
-	losses, err := s.db.Losses(ctx, r, edit)
+	losses, err := s.db.Losses(ctx, clusterOf(c), r.Name, edit)
 	body, bodyErr := c.Body()
 	p.Version += strings.Join(losses, "\n")
 	if omitted := approval.AddFitting(p, body, losses); omitted > 0 {

@@ -2,12 +2,12 @@ package databasecli
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/access/login/logincli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -37,7 +37,7 @@ func connect(a *cli.App) *cobra.Command {
 		}
 		if b.Superuser == "" { // a caller who may not read migrations gets the default
 			all, _, _, _ := cli.List(s, op.ListMigrations(cluster), 0)
-			b.Superuser = newSuperuser(all)
+			b.Superuser = migrationcli.NewSuperuser(all)
 		}
 		if b.Password, err = logincli.AskPassword(s, "Password of the superuser "+cmp.Or(b.Superuser, "cassandra"), *fromStdin); err == nil {
 			err = setUp(s, cluster, b)
@@ -50,18 +50,6 @@ func connect(a *cli.App) *cobra.Command {
 	})
 }
 
-// newSuperuser returns the role by which `csm cluster secure` last replaced cassandra, or "".
-func newSuperuser(all []api.Migration) (role string) {
-	retired := func(s api.SecureStage) bool { return s.Name == "retire" && s.State == "done" }
-	slices.SortFunc(all, func(a, b api.Migration) int { return cmp.Compare(a.Revision, b.Revision) })
-	for _, m := range all {
-		if m.Secure != nil && len(m.Secure.Roles) > 0 && slices.ContainsFunc(m.Secure.Stages, retired) {
-			role = m.Secure.Roles[0] // the superuser is written first
-		}
-	}
-	return role
-}
-
 func setUp(s *cli.Session, cluster string, b api.DatabaseSetup) error {
 	d, raw, err := cli.Send(s, op.SetUpDatabase(cluster, b))
 	if err != nil || s.DryRun {
@@ -71,7 +59,9 @@ func setUp(s *cli.Session, cluster string, b api.DatabaseSetup) error {
 	if len(d.Keyspaces) > 0 {
 		s.Say("CSM may now give access to: %s", strings.Join(d.Keyspaces, ", "))
 	}
-	s.Say("to add a keyspace later, repeat this command with --keyspace")
+	if !d.HasSuperuser {
+		s.Say("to add a keyspace later, repeat this command with --keyspace")
+	}
 	if err := s.PrintRaw(raw, databaseView(s, d)); err != nil || d.State == "ready" {
 		return err
 	}

@@ -20,7 +20,7 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("db", "Give applications and people access to Cassandra, and review it",
 		connect(a), grant(a), revoke(a), shell(a), observe(a), migrationcli.ChangePasswords(a),
-		status(a), check(a), export(a), plan(a), apply(a), listRoles(a), access(a), review(a), disconnect(a))
+		status(a), check(a), confirm(a), export(a), plan(a), apply(a), listRoles(a), access(a), review(a), disconnect(a))
 }
 
 // inCluster sets c to call do with the full name of the cluster that -c or the context names.
@@ -39,6 +39,14 @@ func status(a *cli.App) *cobra.Command {
 		Long: "The leader surveys each connected cluster every 30 seconds.", Example: "  csm db status -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
 		return cli.PrintGet(s, op.GetDatabase(cluster), databaseView)
+	})
+}
+
+func confirm(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "confirm ROLE...", Short: "Confirm logins that a secured cluster had, and that CSM does not know", Args: cobra.MinimumNArgs(1),
+		Long: "`csm db status` lists them. They keep their access either way; drop those that you do not know.", Example: "  csm db confirm reporting -c prod-eu"}
+	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
+		return cli.PrintSend(s, op.ConfirmDatabaseLogins(cluster, api.ConfirmedLogins{Roles: args}), databaseView)
 	})
 }
 
@@ -62,11 +70,17 @@ func databaseView(_ *cli.Session, d api.Database) ui.View {
 	var p ui.Pairs
 	p.Add("State", "%s", d.State)
 	p.Add("CSM's role", "%s", d.Role)
+	if d.HasSuperuser {
+		p.Add("CSM's superuser", "%s_superuser", d.Role)
+	}
 	p.Add("Clients log in by", "%s", cmp.Or(d.Login, "unknown"))
 	if d.EndsWithinSeconds > 0 {
 		p.Add("Caches", "%gs", d.EndsWithinSeconds)
 	}
 	p.Add("Roles", "%d active (%d drifted), %d pending, %d ending", d.Roles.Active, d.Roles.Drifted, d.Roles.Pending, d.Roles.Ending)
+	for _, l := range d.UnknownLogins {
+		p.Add("Unknown login", "%s", l.Role)
+	}
 	for _, c := range d.Conditions {
 		p.Add(c.Type, "%s", strings.TrimSuffix(c.Message+"; "+c.Remedy, "; "))
 	}

@@ -37,6 +37,11 @@ func (g *grantFlags) matches(other api.DataGrant) bool {
 	return other.Keyspace == g.Keyspace && other.Table == g.Table && other.Function == "" && other.Mbean == ""
 }
 
+// coversFunctions reports whether a grant is on the functions of a keyspace from which the command takes everything.
+func (g *grantFlags) coversFunctions(other api.DataGrant) bool {
+	return other.Function != "" && other.Keyspace == g.Keyspace && g.Table == "" && len(g.Permissions) == 0
+}
+
 // read returns the role with its ETag, and whether any role is declared as its member. The role is zero unless CSM owns a live one.
 func (g *grantFlags) read(s *cli.Session, cluster string) (role api.DatabaseRole, etag string, hasMembers bool, err error) {
 	all, _, _, err := cli.List(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{}).With(op.Linearizable()), 0)
@@ -98,7 +103,7 @@ func grant(a *cli.App) *cobra.Command {
 
 func revoke(a *cli.App) *cobra.Command {
 	var g grantFlags
-	c := &cobra.Command{Use: "revoke", Short: "Take back what `csm db grant` gave", Args: cobra.NoArgs,
+	c := &cobra.Command{Use: "revoke", Short: "Take back what `csm db grant` or `csm cluster secure` gave", Args: cobra.NoArgs,
 		Long:    "Without --keyspace, CSM drops the whole role.",
 		Example: "  csm db revoke -c prod-eu --app orders --keyspace shop --permission MODIFY\n  csm db revoke -c prod-eu --role support"}
 	g.add(c)
@@ -135,7 +140,7 @@ func (g *grantFlags) subtractFrom(grants []api.DataGrant) (kept []api.DataGrant,
 		old.Permissions = nil
 		for _, p := range held {
 			named := slices.ContainsFunc(g.Permissions, func(name string) bool { return strings.EqualFold(name, p) })
-			if g.matches(old) && (named || len(g.Permissions) == 0) {
+			if g.coversFunctions(old) || g.matches(old) && (named || len(g.Permissions) == 0) {
 				lost = append(lost, p)
 			} else {
 				old.Permissions = append(old.Permissions, p)

@@ -63,7 +63,7 @@ func listRoles(a *cli.App) *cobra.Command {
 }
 
 func showRole(s *cli.Session, cluster, role string) error {
-	all, raws, _, err := cli.List(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{}), 0)
+	all, _, _, err := cli.List(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{}), 0)
 	if err != nil {
 		return err
 	}
@@ -71,8 +71,12 @@ func showRole(s *cli.Session, cluster, role string) error {
 	if i < 0 {
 		return fault.New(fault.NotFound, "no-database-role", "CSM owns no role %q", role).Do("see `csm db roles`")
 	}
+	r, raw, err := cli.Get(s, op.GetDatabaseRole(all[i].Name)) // the list lacks the grants of a role from securing
+	if err != nil {
+		return err
+	}
+
 	var p ui.Pairs
-	r := all[i]
 	p.Add("Role", "%s", r.Role)
 	p.Add("Source", "%s", r.Source)
 	p.Add("Holder", "%s", r.Holder)
@@ -84,7 +88,7 @@ func showRole(s *cli.Session, cluster, role string) error {
 	p.Add("Data centres", "%s", strings.Join(r.Datacenters, ", "))
 	p.Add("Networks", "%s", strings.Join(r.Networks, ", "))
 	addProgress(s, &p, r)
-	return s.Print(ui.View{Object: raws[i], Pairs: p})
+	return s.Print(ui.View{Object: raw, Pairs: p})
 }
 
 func addGrants(p *ui.Pairs, grants []api.DataGrant) {

@@ -31,13 +31,16 @@ const shellValidity = "24h"
 
 func (x cqlsh) withSavedPassword() error {
 	if x.Cmd.Flags().Changed("ttl") {
-		return fault.New(fault.Invalid, "usage", "--ttl limits only temporary access").Do("leave it out, or ask for such access with --role")
+		return fault.New(fault.Invalid, "usage", "--ttl cannot limit a saved password").Do("leave it out")
 	}
 	login, err := savedLogin(cmp.Or(x.passwords, migrationcli.PasswordsFile(resource.Last(x.cluster))), x.role)
 	if err != nil {
 		return err
 	}
+	return x.withLogin(login)
+}
 
+func (x cqlsh) withLogin(login api.RingLogin) error {
 	cluster, _, err := cli.Get(x.Session, op.GetCluster(x.cluster))
 	if err != nil {
 		return err

@@ -31,15 +31,15 @@ type cqlsh struct {
 
 func shell(a *cli.App) *cobra.Command {
 	var x cqlsh
-	c := &cobra.Command{Use: "shell [-- CQLSH-ARGUMENT...]", Short: "Open cqlsh with a saved password or temporary access", Args: cobra.ArbitraryArgs,
-		Long: "Gets a certificate, and logs in as the superuser whose password `csm cluster secure` has saved.\n" +
+	c := &cobra.Command{Use: "shell [-- CQLSH-ARGUMENT...]", Short: "Open cqlsh as a personal superuser, or with temporary access", Args: cobra.ArbitraryArgs,
+		Long: "An administrator gets a certificate and a superuser with her name. With --passwords, it uses a saved password instead.\n" +
 			"With --role and without --passwords, it asks for temporary access instead, and waits until a second person approves.\n" +
-			"When cqlsh exits, csm revokes the certificate or the access, deletes its files, and exits with the same code.",
+			"When cqlsh exits, csm ends the certificate and the login, deletes its files, and exits with the same code.",
 		Example: "  csm db shell -c dev\n  csm db shell -c prod-eu --role shop_reader --reason 'incident 4711'\n" +
 			"  csm db shell -c prod-eu --role shop_reader --reason 'incident 4711' -- -f report.cql"}
 	c.Flags().StringVar(&x.role, "role", "", "Cassandra role whose permissions you need")
-	c.Flags().StringVar(&x.passwords, "passwords", "", "file of saved passwords (default CLUSTER-passwords.json, unless --role is given)")
-	c.Flags().StringVar(&x.ttl, "ttl", "1h", "time limit of temporary access, at most 24h")
+	c.Flags().StringVar(&x.passwords, "passwords", "", "file of saved passwords (default CLUSTER-passwords.json, if CSM cannot give you a login)")
+	c.Flags().StringVar(&x.ttl, "ttl", "1h", "time limit of the login, at most 24h")
 	c.Flags().StringVar(&x.program, "cqlsh", "cqlsh", "name or path of cqlsh")
 
 	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) (err error) {
@@ -54,10 +54,13 @@ func shell(a *cli.App) *cobra.Command {
 		}
 
 		x.Session, x.cluster, x.args = s, cluster, args
-		if x.role != "" && x.passwords == "" {
+		switch {
+		case x.passwords != "":
+			return x.withSavedPassword()
+		case x.role != "":
 			return x.withTemporaryAccess()
 		}
-		return x.withSavedPassword()
+		return x.withPersonalLogin()
 	})
 }
 

@@ -3,13 +3,14 @@ package databasecli
 import (
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 )
 
 func TestConnectAsksForTheSuperuserThatReplacedCassandra(t *testing.T) {
 	for state, want := range map[string]string{"done": "dba", "skipped": "", "pending": ""} {
 		secure := &api.SecureProgress{Roles: []string{"dba", "app"}, Stages: []api.SecureStage{{Name: "retire", State: state}}}
-		if got := newSuperuser([]api.Migration{{Secure: secure}, {}}); got != want {
+		if got := migrationcli.NewSuperuser([]api.Migration{{Secure: secure}, {}}); got != want {
 			t.Errorf("retire is %s: got %q, want %q", state, got, want)
 		}
 	}

@@ -61,9 +61,9 @@ func TestNoRoleOfTheRingIsTakenOver(t *testing.T) {
 	} {
 		w := migration.RoleWork{KeepAccess: true, Created: strings.Fields(c.created), Covered: strings.Fields(c.created)}
 		w.Superuser, w.Applications = &migration.RingLogin{Role: c.superuser}, []migration.RingLogin{{Role: c.app}}
-		rows, _, err := missingRows(w, actual, []database.OwnRole{{Name: c.own, PasswordHash: "hash"}})
+		p, err := missingRows(w, actual, []database.OwnRole{{Name: c.own, PasswordHash: "hash"}}, nil)
 		var got []string
-		for _, r := range rows {
+		for _, r := range p.rows {
 			got = append(got, r.role+map[bool]string{true: "+password"}[r.hash != ""]+map[bool]string{true: "+access"}[r.grants != nil])
 		}
 		if err != nil {

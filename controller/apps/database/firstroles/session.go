@@ -56,7 +56,7 @@ func (w writer) logIn(ctx context.Context) (*session, error) {
 	if slices.Contains(w.Created, w.Superuser.Role) {
 		return nil, errNoSuperuser(why).Do("run the command again with the first passwords file, or with --superuser ROLE " +
 			"--password-file FILE. If you have neither and this run turned on logins, run `csm migration rollback --reason ...`, " +
-			"and secure the cluster with --new-superuser NAME")
+			"and secure the cluster again")
 	}
 
 	if actual, err := w.db.ReadRing(ctx, w.Cluster); err == nil && actual.IsSuperuser(w.Superuser.Role) {

@@ -23,9 +23,9 @@ func TestAnUpdateWritesWhatIsMissingAndTheSuperuserLast(t *testing.T) {
 	}
 	actual := &roles.Ring{Roles: map[string]roles.Actual{"admin": {Login: true, Superuser: true}, "orders": {Login: true},
 		"done": {Login: true, PasswordHash: hash}}}
-	changes := LoginChanges{Superuser: loginsOf("admin")[0], Add: loginsOf("spark"), Change: loginsOf("admin", "done", "orders")}
+	changes := LoginChanges{Add: loginsOf("spark"), Change: loginsOf("admin", "done", "orders")}
 
-	rows, err := updatedRows(changes, actual, "csm")
+	rows, err := updatedRows(changes, actual, "csm", "admin")
 	if err != nil {
 		t.Fatalf("got %v, want no error", err)
 	}
@@ -44,14 +44,14 @@ func TestAnUpdateWritesWhatIsMissingAndTheSuperuserLast(t *testing.T) {
 
 func TestAnUpdateLeavesOtherRolesAlone(t *testing.T) {
 	actual := &roles.Ring{Roles: map[string]roles.Actual{"csm": {Login: true}, "csm_agents": {Login: true}, "bundle_x": {Login: true},
-		"orders": {Login: true}, "retired": {}}}
+		"csm_superuser": {Login: true}, "orders": {Login: true}, "retired": {}}}
 
-	for _, name := range []string{"csm", "csm_agents", "bundle_x", "retired", "dropped"} {
-		if _, err := updatedRows(LoginChanges{Change: loginsOf(name)}, actual, "csm"); !fault.HasReason(err, "bad-login") {
+	for _, name := range []string{"csm", "csm_agents", "csm_superuser", "bundle_x", "retired", "dropped"} {
+		if _, err := updatedRows(LoginChanges{Change: loginsOf(name)}, actual, "csm", "admin"); !fault.HasReason(err, "bad-login") {
 			t.Errorf("change %s: got %v, want bad-login", name, err)
 		}
 	}
-	if _, err := updatedRows(LoginChanges{Add: loginsOf("orders")}, actual, "csm"); !fault.HasReason(err, "role-exists") {
+	if _, err := updatedRows(LoginChanges{Add: loginsOf("orders")}, actual, "csm", "admin"); !fault.HasReason(err, "role-exists") {
 		t.Errorf("add orders: got %v, want role-exists", err)
 	}
 }

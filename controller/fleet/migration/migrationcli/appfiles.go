@@ -118,7 +118,7 @@ func (x *securing) awaitFiles() {
 
 // addApplications gives a cluster that has its roles the applications that it lacks, and their files.
 func (x *securing) addApplications(plan *api.SecurePlan) error {
-	if writesRoles(plan.Stages) || len(x.apps) == 0 {
+	if writesRoles(plan.Stages) || len(x.apps)+len(x.grants) == 0 {
 		return nil
 	}
 
@@ -130,6 +130,15 @@ func (x *securing) addApplications(plan *api.SecurePlan) error {
 		known = x.m.Secure.Roles
 	}
 	added := slices.DeleteFunc(slices.Clone(x.apps), func(role string) bool { return slices.Contains(known, role) })
+	for _, g := range x.grants {
+		if !slices.Contains(x.apps, g.Role) {
+			return fault.New(fault.Invalid, "usage", "--grant names %.60q, which no --app does", g.Role).
+				Do("add --app for a new application; for a role that has its access, use `csm db grant`")
+		}
+		if !slices.Contains(added, g.Role) {
+			x.Say("%s has its role already, so --grant changes nothing; `csm db grant` and `csm db revoke` do", g.Role)
+		}
+	}
 	if err := x.addRoles(added, plan); err != nil {
 		return err
 	}
@@ -149,15 +158,19 @@ func (x *securing) addRoles(roles []string, plan *api.SecurePlan) error {
 	superuser := x.saved.Superuser
 	if x.current.Password != "" {
 		superuser = &x.current
+	} else if plan.HasSuperuser {
+		superuser = nil
 	}
-	if superuser == nil || stateOf(plan.Stages, "logins") != "done" {
+	if superuser == nil && !plan.HasSuperuser || stateOf(plan.Stages, "logins") != "done" {
 		return fault.New(fault.Refused, "nothing-to-do", "--app can add a role now only to a cluster with logins, and with a superuser's password").
 			Do("name the saved file with --passwords FILE, or see `csm db grant --help`")
 	}
 
 	if plan.SecuredBy != "" { // otherwise the confirmed plan has named them
-		change := cli.Change{Verb: "add applications to", Name: x.cluster,
-			Effects: []string{"new roles with access to all keyspaces: " + strings.Join(roles, ", ")}}
+		change := cli.Change{Verb: "add applications to", Name: x.cluster}
+		for _, role := range roles {
+			change.Effects = append(change.Effects, "the new role "+x.describeAccess(role, false))
+		}
 		if err := x.Confirm(change); err != nil {
 			return err
 		}
@@ -176,7 +189,8 @@ func (x *securing) addRoles(roles []string, plan *api.SecurePlan) error {
 	}
 
 	logins := slices.DeleteFunc(slices.Clone(x.saved.Applications), func(l api.RingLogin) bool { return !slices.Contains(roles, l.Role) })
-	if _, _, err := cli.Send(x.Session, op.SetDatabaseLogins(x.cluster, api.LoginChanges{Superuser: *superuser, Add: logins})); err != nil {
+	grants := slices.DeleteFunc(slices.Clone(x.grants), func(g api.RingGrant) bool { return !slices.Contains(roles, g.Role) })
+	if err := sendChanges(x.Session, x.cluster, superuser, api.OwnLoginChanges{Add: logins, Grants: grants}); err != nil {
 		return err
 	}
 	x.Say("saved the passwords of %s in %s", rolesOf(logins), x.file)

@@ -29,6 +29,8 @@ type passwordChange struct {
 	passwords
 	cluster string
 	only    []string
+	// lostSuperuser is set if there is no file.
+	lostSuperuser string
 }
 
 // ChangePasswords is the verb change-passwords of the noun db.
@@ -36,7 +38,8 @@ func ChangePasswords(a *cli.App) *cobra.Command {
 	var x passwordChange
 	c := &cobra.Command{Use: "change-passwords", Short: "Replace the passwords that securing a cluster has created", Args: cobra.NoArgs,
 		Long: "The command changes the roles in the passwords file, and then that file. Applications that use their bundles notice nothing.\n" +
-			"A client that uses one of these passwords keeps its open sessions, and cannot log in again. After a failure, repeat the command.",
+			"A client that uses one of these passwords keeps its open sessions, and cannot log in again. After a failure, repeat the command.\n" +
+			"If the file is lost, an administrator gets a new one, with new passwords for the superuser and for each --role.",
 		Example: "  csm db change-passwords -c prod-eu\n  csm db change-passwords -c prod-eu --role admin --passwords vault/prod-eu.json"}
 	flags := c.Flags()
 	flags.StringVar(&x.file, "passwords", "", "file in which securing saved the passwords (default CLUSTER-passwords.json)")
@@ -96,7 +99,8 @@ func (x *passwordChange) run() error {
 
 // hasChangedNothing reports whether the controllers have refused a request before its first write.
 func hasChangedNothing(err error) bool {
-	reasons := []string{"bad-login", "superuser-refused", "superuser-needed", "database-not-connected", "migration-runs"}
+	reasons := []string{"bad-login", "superuser-refused", "superuser-needed", "database-not-connected", "migration-runs",
+		"no-own-superuser", "not-allowed"}
 	return slices.Contains(reasons, fault.From(err).Reason)
 }
 
@@ -105,7 +109,9 @@ func (x *passwordChange) readPresent() (logins []api.RingLogin, err error) {
 	if isStream(x.file) {
 		return nil, x.errUnusable(errors.New("it is a pipe, so the new passwords could not be saved"))
 	}
-	if x.saved, err = ReadPasswords(x.file); err != nil {
+	if x.saved, err = ReadPasswords(x.file); errors.Is(err, fs.ErrNotExist) {
+		return x.readLost()
+	} else if err != nil {
 		return nil, x.errUnusable(err)
 	}
 
@@ -131,6 +137,63 @@ func (x *passwordChange) readPresent() (logins []api.RingLogin, err error) {
 	return slices.DeleteFunc(logins, func(l api.RingLogin) bool { return len(x.only) > 0 && !slices.Contains(x.only, l.Role) }), nil
 }
 
+// readLost returns the logins for a file that is gone. An application may use its password, so it keeps that unless --role names it.
+func (x *passwordChange) readLost() (_ []api.RingLogin, err error) {
+	if x.lostSuperuser, err = x.findSuperuser(); err != nil {
+		return nil, err
+	}
+	x.Say("there is no file %s, so this command writes a new one", x.file)
+
+	if x.currentFile != "" {
+		x.current.Role = cmp.Or(x.current.Role, x.lostSuperuser)
+		if err := x.readCurrent(); err != nil {
+			return nil, err
+		}
+	}
+
+	logins := []api.RingLogin{{Role: x.lostSuperuser}}
+	for _, role := range x.only {
+		if role != x.lostSuperuser {
+			logins = append(logins, api.RingLogin{Role: role})
+		}
+	}
+	return logins, nil
+}
+
+// findSuperuser returns the superuser of the lost file, unless --superuser names one.
+func (x *passwordChange) findSuperuser() (string, error) {
+	if x.current.Role != "" {
+		return x.current.Role, nil
+	}
+
+	d, _, err := cli.Get(x.Session, op.GetDatabase(x.cluster))
+	if err != nil {
+		return "", err
+	}
+	migrations, _, _, err := cli.List(x.Session, op.ListMigrations(x.cluster), 0)
+	if err != nil {
+		return "", err
+	}
+
+	if role := cmp.Or(NewSuperuser(migrations), "admin"); slices.Contains(d.Superusers, role) {
+		return role, nil
+	}
+	return "", fault.New(fault.Invalid, "bad-passwords", "there is no file %s, and CSM cannot tell which superuser it had", x.file).
+		Do("name the file with --passwords, or its superuser with --superuser")
+}
+
+// NewSuperuser returns the role by which `csm cluster secure` last replaced cassandra, or "".
+func NewSuperuser(all []api.Migration) (role string) {
+	retired := func(s api.SecureStage) bool { return s.Name == "retire" && s.State == "done" }
+	slices.SortFunc(all, func(a, b api.Migration) int { return cmp.Compare(a.Revision, b.Revision) })
+	for _, m := range all {
+		if m.Secure != nil && len(m.Secure.Roles) > 0 && slices.ContainsFunc(m.Secure.Stages, retired) {
+			role = m.Secure.Roles[0] // the superuser is written first
+		}
+	}
+	return role
+}
+
 // nextLogins returns new passwords, or those of a command that has not finished.
 func (x *passwordChange) nextLogins(present []api.RingLogin) (next []api.RingLogin, isResumed bool, err error) {
 	nextFile := x.target() + nextSuffix
@@ -152,15 +215,37 @@ func (x *passwordChange) nextLogins(present []api.RingLogin) (next []api.RingLog
 	return next, false, nil
 }
 
-// send also tries the superuser's new password, because an earlier request may have set it.
+// send also tries the superuser's new password, because an earlier request may have set it. If the file has no password that works,
+// CSM's own superuser makes the change.
 func (x *passwordChange) send(next []api.RingLogin) error {
-	_, _, err := cli.Send(x.Session, op.SetDatabaseLogins(x.cluster, api.LoginChanges{Superuser: x.current, Change: next}))
+	changes := api.OwnLoginChanges{Change: next}
+	if x.current.Password == "" {
+		return sendChanges(x.Session, x.cluster, nil, changes)
+	}
 
+	err := sendChanges(x.Session, x.cluster, &x.current, changes)
 	own := slices.IndexFunc(next, func(l api.RingLogin) bool { return l.Role == x.current.Role })
-	if own < 0 || !fault.HasReason(err, "superuser-refused") {
+	if own >= 0 && fault.HasReason(err, "superuser-refused") {
+		err = sendChanges(x.Session, x.cluster, &next[own], changes)
+	}
+	if !fault.HasReason(err, "superuser-refused") || x.currentFile != "" {
 		return err
 	}
-	_, _, err = cli.Send(x.Session, op.SetDatabaseLogins(x.cluster, api.LoginChanges{Superuser: next[own], Change: next}))
+
+	if failure := sendChanges(x.Session, x.cluster, nil, changes); !fault.HasReason(failure, "no-own-superuser") {
+		return failure
+	}
+	return err
+}
+
+// sendChanges asks CSM's own superuser if superuser is nil.
+func sendChanges(s *cli.Session, cluster string, superuser *api.RingLogin, c api.OwnLoginChanges) error {
+	request := op.ChangeDatabaseLogins(cluster, c)
+	if superuser != nil {
+		request = op.SetDatabaseLogins(cluster, api.LoginChanges{Superuser: *superuser, Add: c.Add, Grants: c.Grants, Change: c.Change})
+	}
+
+	_, _, err := cli.Send(s, request)
 	return err
 }
 
@@ -169,7 +254,7 @@ func (x *passwordChange) replace(next []api.RingLogin) {
 	for _, l := range next {
 		at := slices.IndexFunc(x.saved.Applications, func(app api.RingLogin) bool { return app.Role == l.Role })
 		switch {
-		case x.saved.Superuser != nil && x.saved.Superuser.Role == l.Role:
+		case l.Role == x.lostSuperuser, x.saved.Superuser != nil && x.saved.Superuser.Role == l.Role:
 			x.saved.Superuser = &l
 		case at >= 0:
 			x.saved.Applications[at] = l

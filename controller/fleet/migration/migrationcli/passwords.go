@@ -33,6 +33,9 @@ const maxPasswordFile = 64 << 10
 type passwords struct {
 	file, newSuperuser string
 	apps               []string
+	// grants are the parsed grantFlags. kept are the apps that the cluster has already, with passwords of their own.
+	grantFlags, kept []string
+	grants           []api.RingGrant
 	// current is an existing superuser, whose password is in currentFile.
 	current     api.RingLogin
 	currentFile string
@@ -52,7 +55,8 @@ type passwords struct {
 
 func (p *passwords) addFlags(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringArrayVar(&p.apps, "app", nil, "give this application or tool a role with access to all keyspaces, and a file")
+	flags.StringArrayVar(&p.apps, "app", nil, "give this application or tool a role and a file, or keep its existing login")
+	flags.StringArrayVar(&p.grantFlags, "grant", nil, "the only keyspaces of an application, as APP=KEYSPACE,...; CREATE lets it create its own, * is all")
 	flags.StringVar(&p.file, "passwords", "", "file for the new passwords (default CLUSTER-passwords.json)")
 	flags.StringVar(&p.newSuperuser, "new-superuser", "", "name of the new superuser (default admin)")
 	flags.StringVar(&p.current.Role, "superuser", tlschange.DefaultRole, "an existing superuser, if the cluster has logins")
@@ -75,7 +79,10 @@ func isStream(path string) bool {
 }
 
 // load reads the files, and checks the names before any node restarts.
-func (p *passwords) load(cluster string) error {
+func (p *passwords) load(cluster string) (err error) {
+	if p.grants, err = parseGrants(p.grantFlags); err != nil {
+		return err
+	}
 	if p.currentFile != "" || p.current.Role != tlschange.DefaultRole {
 		if err := p.readCurrent(); err != nil {
 			return err
@@ -166,7 +173,7 @@ func (p *passwords) checkNames() error {
 // newApps returns the applications that have no password yet. written are the roles that the ring has got.
 func (p *passwords) newApps(written []string) []string {
 	return slices.DeleteFunc(slices.Clone(p.apps), func(name string) bool {
-		return slices.Contains(written, name) || p.hasApp(name)
+		return slices.Contains(written, name) || slices.Contains(p.kept, name) || p.hasApp(name)
 	})
 }
 
@@ -176,7 +183,7 @@ func (p *passwords) hasApp(role string) bool {
 
 // writesRoles reports whether a stage is pending for which CSM needs a superuser.
 func writesRoles(stages []api.SecureStage) bool {
-	return slices.ContainsFunc([]string{"replication", "superuser", "logins", "permissions", "retire"},
+	return slices.ContainsFunc([]string{"replication", "superuser", "logins", "permissions", "retire", "csm-superuser", "chosen-access"},
 		func(name string) bool { return stateOf(stages, name) == "pending" })
 }
 
@@ -199,12 +206,21 @@ func (p *passwords) checkLogins(plan *api.SecurePlan) error {
 		"or create another superuser with --new-superuser NAME"
 
 	switch creates := p.createsSuperuser(plan.Stages, nil); {
+	case usesOwnSuperuser(plan) && creates && p.current.Password == "":
+		return fault.New(fault.Refused, "superuser-needed", "only a superuser's password lets this run create another superuser").
+			Do("leave out --new-superuser; `csm db shell` gives an administrator a superuser of her own")
+	case usesOwnSuperuser(plan):
 	case creates && slices.Contains(plan.Roles, p.newSuperuser):
 		return fault.New(fault.Conflict, "role-exists", "the cluster has a role %q, and %s lacks its password", p.newSuperuser, p.file).Do(remedy)
 	case !creates && writesRoles(plan.Stages) && stateOf(plan.Stages, "superuser") == "done" && !p.hasSuperuser(plan.Stages):
 		return fault.New(fault.Refused, "superuser-needed", "this plan changes roles, and %s has no superuser's password", p.file).Do(remedy)
 	}
 	return nil
+}
+
+// usesOwnSuperuser reports whether a run can do without a person's superuser.
+func usesOwnSuperuser(plan *api.SecurePlan) bool {
+	return plan.HasSuperuser && stateOf(plan.Stages, "superuser") != "pending"
 }
 
 // update locks the file and reads it again. It then calls change, and saves the result if change returns true.
@@ -403,6 +419,7 @@ func (p *passwords) errLost(roles string) error {
 // request prefers --password-file to the saved password of the same role, which may have been changed since.
 func (p *passwords) request() api.RingLogins {
 	out := p.saved
+	out.Keep, out.Grants = p.kept, p.grants
 	if p.current.Password != "" {
 		out.Current = &p.current
 	}

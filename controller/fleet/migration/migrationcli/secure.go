@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,7 +33,8 @@ const (
 // The names of the stages, for completion. It must work at once, so it does not ask for a plan.
 var (
 	basicStages   = []string{"certificates", "replication", "superuser", "encryption", "logins", "permissions", "audit", "retire"}
-	addableStages = []string{"client-certificates", "nodes-only", "endpoints", "jmx-login", "jmx", "post-quantum", "local-logins", "restore-port"}
+	addableStages = []string{"client-certificates", "csm-superuser", "chosen-access",
+		"nodes-only", "endpoints", "jmx-login", "jmx", "post-quantum", "local-logins", "restore-port"}
 )
 
 // securing is one run of `csm cluster secure`.
@@ -63,7 +65,7 @@ func Secure(a *cli.App, adopt Adopt, create CreateBundle) *cobra.Command {
 			"On a secured cluster it does only what is missing, and tries each protection again.\n\n" +
 			"Exit codes: 0 secured, 1 halted, 3 blocked, not confirmed or a protection is lost, 6 the plan is outdated,\n" +
 			"9 paused or --timeout ended first.",
-		Example: "  csm cluster secure prod-eu --dry-run\n  csm cluster secure prod-eu --app orders --app billing --by-rack --quiet-period 168h\n" +
+		Example: "  csm cluster secure prod-eu --dry-run\n  csm cluster secure prod-eu --app orders --app billing --grant billing=invoices --by-rack --quiet-period 168h\n" +
 			"  csm cluster secure prod-eu --app orders --manifest dc1.yaml --out-dir patches"}
 	flags := c.Flags()
 	flags.StringSliceVar(&x.body.Skip, "skip", nil, "leave out a stage of the plan, such as client-certificates, and those that need it")
@@ -94,7 +96,7 @@ func Secure(a *cli.App, adopt Adopt, create CreateBundle) *cobra.Command {
 func (x *securing) again() string {
 	words := []string{"csm", "cluster", "secure", resource.Last(x.cluster)}
 	return shell.Join(x.withFlags(words, "context", "tenant", "passwords", "superuser", "password-file", "manifest", "out-dir",
-		"jmx-app", "self-renewal")...)
+		"jmx-app", "grant", "self-renewal")...)
 }
 
 // withFlags appends those of the named flags that the user has given.
@@ -217,6 +219,7 @@ func (x *securing) resumeOrStart() (err error) {
 	}
 
 	x.apps = withNames(x.apps, p.Secure.Applications)
+	x.keepNamed(p.Secure)
 	x.warnOfKeptStages(p.Secure.Stages)
 	if p.Secure.SecuredBy != "" && !x.DryRun {
 		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err != nil {
@@ -249,7 +252,11 @@ func (x *securing) resumeOrStart() (err error) {
 	if err := x.addApplications(p.Secure); err != nil {
 		return err
 	}
-	if err := x.generate(x.Session, p.Secure.Stages, p.Secure.Roles, false); err != nil {
+	present := slices.Clone(p.Secure.Roles)
+	if usesOwnSuperuser(p.Secure) { // the file need not have the superuser's password
+		present = slices.DeleteFunc(present, func(role string) bool { return role == x.newSuperuser })
+	}
+	if err := x.generate(x.Session, p.Secure.Stages, present, false); err != nil {
 		return err
 	}
 
@@ -327,7 +334,27 @@ func (x *securing) resume() error {
 	if x.DryRun {
 		return show(x.Session, x.m, x.raw, "")
 	}
+	if err := x.confirmKept(); err != nil {
+		return err
+	}
 	return x.generate(x.Session, x.m.Secure.Stages, x.m.Secure.Roles, x.m.Secure.RolesWritten)
+}
+
+// confirmKept asks about the logins that --app would keep, because the confirmed plan may not have named them.
+func (x *securing) confirmKept() error {
+	if len(x.newApps(x.m.Secure.Roles)) == 0 || stateOf(x.m.Secure.Stages, "chosen-access") != "pending" {
+		return nil
+	}
+
+	p, _, err := x.readPlan()
+	if err != nil {
+		return err
+	}
+	if x.keepNamed(p.Secure); len(x.kept) == 0 {
+		return nil
+	}
+	return x.Confirm(cli.Change{Verb: "keep logins of", Name: x.cluster,
+		Effects: []string{"these keep their present passwords, which any client could set: " + strings.Join(x.kept, ", ")}})
 }
 
 // replanRemedy warns of an abort within a pass, because the files that it has edited would block the next plan.

@@ -116,6 +116,9 @@ func (x *securing) decisions(p api.MigrationPlan) *lines {
 	if len(x.apps) == 0 && len(p.Secure.Clients) > 0 && stateOf(p.Secure.Stages, "logins") == "pending" {
 		out.add("  - add `--app NAME` for each application, now or when you run this command again")
 	}
+	for _, role := range x.kept {
+		out.add("  - %q keeps its present password, which any client could set", role)
+	}
 	x.warnOfFiles(&out, p.Secure.Stages)
 
 	for _, w := range p.Secure.Warnings {
@@ -135,8 +138,12 @@ func (x *securing) details(p api.MigrationPlan) *lines {
 	}
 
 	created := slices.DeleteFunc(slices.Clone(x.apps), func(name string) bool {
-		return slices.Contains(p.Secure.Roles, name) || !writesRoles(p.Secure.Stages) && len(p.Secure.Roles) == 0
+		isPresent := slices.Contains(p.Secure.Roles, name) || slices.Contains(x.kept, name)
+		return isPresent || !writesRoles(p.Secure.Stages) && len(p.Secure.Roles) == 0
 	})
+	for _, role := range slices.Concat(created, x.kept) {
+		out.add("%s.", x.describeAccess(role, isFirstSecuring(p.Secure.Stages)))
+	}
 	if x.createsSuperuser(p.Secure.Stages, nil) {
 		created = append([]string{x.newSuperuser + " (superuser)"}, created...)
 	}
@@ -305,8 +312,11 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 			}
 		}
 		if stateOf(result.Stages, "encryption") == "done" {
-			words := x.withFlags([]string{"csm", "db", "shell", "-c", id, "--passwords", x.file}, "context", "tenant")
-			out.add("To open cqlsh: %s", shell.Join(words...))
+			words := []string{"csm", "db", "shell", "-c", id}
+			if stateOf(result.Stages, "csm-superuser") != "done" {
+				words = append(words, "--passwords", x.file)
+			}
+			out.add("To open cqlsh: %s", shell.Join(x.withFlags(words, "context", "tenant")...))
 		}
 		out.add("Move the passwords in %s to a safe place. CSM has no copy.", x.file)
 	}

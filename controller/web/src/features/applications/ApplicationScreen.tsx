@@ -22,7 +22,7 @@ import { Status } from '@/ui/Status'
 import { Expiry, Time } from '@/ui/Time'
 import { ConnectApplication } from './ConnectApplication'
 import { EditApplication } from './EditApplication'
-import { GrantAccess, useGrantableClusters } from './GrantAccess'
+import { GrantAccess, RevokeAccess, useGrantableClusters } from './GrantAccess'
 import { Holders } from './Holders'
 import { RequestCertificate } from './RequestCertificate'
 
@@ -77,7 +77,7 @@ export default function ApplicationScreen() {
               <NextForOwner key={bundle.name} bundle={bundle} />
             ))}
             <Section title="What it may use" actions={<GrantAccess application={name} />}>
-              <Loaded query={access}>{({ clusters }) => <Grants clusters={clusters ?? []} />}</Loaded>
+              <Loaded query={access}>{({ clusters }) => <Grants id={lastId(name)} clusters={clusters ?? []} />}</Loaded>
             </Section>
             <Section title="Bundles" description="One file holds all that your driver needs to reach a cluster.">
               <BundleTable application={lastId(name)} />
@@ -102,28 +102,26 @@ export default function ApplicationScreen() {
   )
 }
 
-function Grants({ clusters }: { clusters: Schemas['ClusterAccess'][] }) {
-  if (clusters.length === 0)
-    return (
-      <Text c="dimmed">
-        CSM has granted it no keyspace. An operator can do that. A role that CSM does not own, such as one from
-        securing, is not listed here.
-      </Text>
-    )
+function Grants({ id, clusters }: { id: string; clusters: Schemas['ClusterAccess'][] }) {
+  if (clusters.length === 0) return <Text c="dimmed">CSM has granted it no keyspace. An operator can do that.</Text>
 
-  const describe = ({ grants, memberOf, differs }: Schemas['ClusterAccess']) => (
+  const describe = ({ cluster, grants, memberOf, differs, unknown }: Schemas['ClusterAccess']) => (
     <>
-      {grants?.map(({ keyspace, table, function: routine, mbean, permissions }) => {
-        const target =
-          mbean ?? [keyspace === '*' ? 'All keyspaces' : keyspace, table, routine].filter(Boolean).join('.')
+      {grants?.map((grant) => {
+        const { keyspace, table, function: routine, mbean, permissions } = grant
+        const place = keyspace === '*' ? 'All keyspaces' : keyspace
+        const target = mbean ?? (routine === '*' ? `Functions of ${place}` : [place, table, routine].filter(Boolean).join('.'))
         return (
-          <div key={target}>
-            <b>{target}</b>: {permissions?.join(', ')}
-          </div>
+          <Group key={target} gap="xs" justify="space-between">
+            <div>
+              <b>{target}</b>: {permissions?.join(', ')}
+            </div>
+            <RevokeAccess cluster={cluster} id={id} grant={grant} target={target} />
+          </Group>
         )
       })}
       {memberOf && <div>All that these roles may use: {memberOf.join(', ')}</div>}
-      {!grants && !memberOf && 'Nothing'}
+      {!grants && !memberOf && (unknown ? 'Unknown: the cluster does not answer' : 'Nothing')}
       {differs && <Status tone="warn">The cluster differs from this</Status>}
     </>
   )

@@ -12,7 +12,7 @@ import { announce } from '@/ui/Announcements'
 import type { Values } from '@/ui/Fields'
 import { Note } from '@/ui/Page'
 import { useSubjects } from '@/ui/pick'
-import { addGrants, useGrantableClusters } from './GrantAccess'
+import { setGrants, useGrantableClusters } from './GrantAccess'
 
 const rights = { 'SELECT,MODIFY': 'Read and write', SELECT: 'Only read' }
 
@@ -87,7 +87,7 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
 
     if (password) await call(api.setUpDatabase, name, { body: { superuser, password, keyspaces } })
     if (keyspaces.length > 0)
-      await addGrants(
+      await setGrants(
         name,
         id,
         keyspaces.map((keyspace) => ({ keyspace, permissions })),
@@ -123,9 +123,9 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
           type: 'list',
           pick: useKeyspaces,
           half: true,
-          below: () => <Note>Leave it empty to keep what a role of this name has.</Note>,
+          below: () => <Note>They replace what a role of this name has. Leave it empty to keep that.</Note>,
         },
-        { key: 'rights', label: 'Access', choices: rights, half: true },
+        { key: 'rights', label: 'Access', choices: rights, half: true, when: ({ keyspaces }) => !!keyspaces },
         {
           key: 'owners',
           label: 'Owners',

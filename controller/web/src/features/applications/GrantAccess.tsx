@@ -6,6 +6,7 @@ import { splitList } from '@/text/format'
 import { ancestor, lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { announce } from '@/ui/Announcements'
+import { withoutGrant } from './grants'
 
 async function rolesOf(cluster: string) {
   const all: Schemas['DatabaseRole'][] = []
@@ -18,15 +19,25 @@ async function rolesOf(cluster: string) {
   return all.filter(({ state }) => state === 'active' || state === 'pending')
 }
 
+type Grant = Schemas['DataGrant']
+
 /** Creates the role, or adds to its grants. The controller merges grants on one resource. */
-export async function addGrants(cluster: string, role: string, grants: Schemas['DataGrant'][]) {
+const addGrants = (cluster: string, role: string, grants: Grant[]) =>
+  saveRole(cluster, role, grants, (old) => ({ grants: [...(old.grants ?? []), ...grants] }))
+
+/** Creates the role, or leaves it only these grants. */
+export const setGrants = (cluster: string, role: string, grants: Grant[]) =>
+  saveRole(cluster, role, grants, () => ({ grants, memberOf: [] }))
+
+async function changeRole(name: string, change: (old: Schemas['DatabaseRole']) => Schemas['DatabaseRoleChange']) {
+  const { resource, etag } = await getForUpdate(api.getDatabaseRole, name)
+  return call(api.updateDatabaseRole, name, { body: change(resource), headers: { 'If-Match': etag } })
+}
+
+async function saveRole(cluster: string, role: string, grants: Grant[], change: Parameters<typeof changeRole>[1]) {
   const roles = await rolesOf(cluster)
   const existing = roles.find((other) => other.role === role)
-  if (existing) {
-    const { resource, etag } = await getForUpdate(api.getDatabaseRole, existing.name)
-    const body = { grants: [...(resource.grants ?? []), ...grants] }
-    return call(api.updateDatabaseRole, existing.name, { body, headers: { 'If-Match': etag } })
-  }
+  if (existing) return changeRole(existing.name, change)
 
   const created = await call(api.createDatabaseRole, cluster, { body: { role, grants } })
   if (roles.some(({ memberOf }) => memberOf?.includes(role))) {
@@ -80,6 +91,37 @@ export function GrantAccess({ application }: { application: string }) {
         ['--keyspace', keyspace],
         ['--table', table],
         ['--permission', splitList(permissions).join(',')],
+      ]}
+    />
+  )
+}
+
+/** Takes a grant from an application's role, as `csm db revoke` does. A whole keyspace takes its functions along. */
+export function RevokeAccess({ cluster, id, grant, target }: { cluster: string; id: string; grant: Grant; target: string }) {
+  const name = `${cluster}/databaseRoles/${id}`
+  return (
+    <Action
+      operation={api.updateDatabaseRole}
+      name={name}
+      label="Take away"
+      small
+      danger
+      title={`Take ${target} from ${id}`}
+      description="Its open sessions lose this access too."
+      doneText=""
+      run={async () => {
+        const role = await changeRole(name, (old) => ({ grants: withoutGrant(old.grants ?? [], grant) }))
+        if (role.state === 'active') announce(`Took ${target} from ${id}`)
+        else announce(`The role ${id} is still ${role.state}: ${role.problem ?? 'the cluster is slow'}`, 'warn')
+        return role
+      }}
+      command={() => [
+        'db',
+        'revoke',
+        ['-c', lastId(cluster)],
+        ['--app', id],
+        ['--keyspace', grant.keyspace],
+        ['--table', grant.table],
       ]}
     />
   )

@@ -1,3 +1,4 @@
+import { Group, Text } from '@mantine/core'
 import { Database } from 'lucide-react'
 import { api, Problem, type Schemas, useList, useRead } from '@/api'
 import { label } from '@/text/format'
@@ -40,6 +41,25 @@ function Connected({ database }: { database: Schemas['Database'] }) {
       {database.state !== 'ready' && !!database.setup?.length && (
         <Section title="Setup" description="A superuser of the cluster runs these statements once.">
           <CodeBlock code={asScript(database.setup)} label="statements" />
+        </Section>
+      )}
+      {database.unknownLogins && (
+        <Section title="Unknown logins" description="They keep their access. Drop those that you do not know.">
+          {database.unknownLogins.map(({ role, superuser }) => (
+            <Group key={role} justify="space-between">
+              <Text>{superuser ? `${role} (superuser)` : role}</Text>
+              <Action
+                operation={api.confirmDatabaseLogins}
+                name={cluster.name}
+                label="Confirm"
+                small
+                title={`Confirm the login ${role}`}
+                description="CSM stops reporting it."
+                body={() => ({ roles: [role] })}
+                command={() => cluster.command('confirm', role)}
+              />
+            </Group>
+          ))}
         </Section>
       )}
       <Section title="Roles that CSM owns">

@@ -2,7 +2,8 @@ import { Button, Text } from '@mantine/core'
 import { Download } from 'lucide-react'
 import { useState } from 'react'
 import type { Schemas } from '@/api'
-import { api } from '@/api'
+import { api, useRead } from '@/api'
+import { useCan } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import type { Word } from '@/text/command'
 import { someOf, splitList } from '@/text/format'
@@ -124,6 +125,38 @@ export function ChangePasswords({ cluster }: { cluster: string }) {
   )
 }
 
+function useDatabase(cluster: string) {
+  return useRead(api.getDatabase, cluster, { enabled: useCan(api.getDatabase, cluster) }).data
+}
+
+/** CSM's own superuser sets a new password for the superuser of a lost file. Applications keep theirs. */
+export function ReplaceLostPasswords({ cluster }: { cluster: string }) {
+  const fileName = `${lastId(cluster)}-passwords.json`
+  const { hasSuperuser, superusers = [] } = useDatabase(cluster) ?? {}
+  const mayAdminister = useCan(api.createPersonalLogin, cluster)
+  return (
+    <Action
+      operation={api.changeDatabaseLogins}
+      name={cluster}
+      small
+      hidden={!hasSuperuser || !mayAdminister || !superusers?.length}
+      label="Replace a lost file"
+      confirmLabel="Send to the cluster"
+      description="The superuser gets a new password. Applications keep theirs."
+      fields={[{ key: 'role', label: 'Superuser', choices: superusers ?? [], required: true }]}
+      plan={async ({ role = '' }) => ({ superuser: newLogin(role) })}
+      showPlan={(logins) => (
+        <SaveFirst fileName={fileName} logins={logins} added={[logins.superuser.role]}>
+          CSM keeps no copy.
+        </SaveFirst>
+      )}
+      body={(_, { superuser }) => ({ change: [superuser] })}
+      doneText="The cluster has the new password"
+      command={({ role }) => ['db', 'change-passwords', ['-c', lastId(cluster)], ['--superuser', role]]}
+    />
+  )
+}
+
 /** Only one person sends the passwords of a migration, so a colleague takes it over first. */
 export function TakeOver({ migration: { name, cluster, awaits, creator } }: { migration: Schemas['Migration'] }) {
   const { actor, subject } = useUser()
@@ -154,6 +187,7 @@ export function Passwords({
   const fileName = `${lastId(cluster)}-passwords.json`
   const superuserStage = secure?.stages?.find(({ name }) => name === 'superuser')?.state
   const hadSuperuser = superuserStage === 'done' && !secure?.roles?.length // from before this migration
+  const hasOwnSuperuser = useDatabase(cluster)?.hasSuperuser
   const withSuperuser = superuserStage !== 'skipped' && !hadSuperuser
   return (
     <Action
@@ -190,13 +224,23 @@ export function Passwords({
           label: 'Roles for applications',
           type: 'list',
           placeholder: 'orders, billing',
-          description: 'Each gets a password, and access to all keyspaces until you narrow it',
+          description: hadSuperuser
+            ? 'Each gets a password. Grant it keyspaces on its page afterwards'
+            : 'Each gets a password and the existing keyspaces, until you narrow it on its page',
+        },
+        {
+          key: 'keep',
+          label: 'Existing logins to keep',
+          type: 'list',
+          description: 'If the cluster had no authenticator, all other logins lose their access',
+          when: () => secure?.stages?.find(({ name }) => name === 'logins')?.state === 'pending',
         },
         {
           key: 'role',
           label: 'Present superuser',
           required: hadSuperuser,
           placeholder: hadSuperuser ? 'admin' : 'Only if cassandra has lost its default password',
+          when: () => !(hadSuperuser && hasOwnSuperuser),
         },
         { key: 'password', label: 'Its password', type: 'password', required: true, when: ({ role }) => !!role },
       ]}
@@ -210,13 +254,13 @@ export function Passwords({
           </SaveFirst>
         )
       }
-      body={({ role, password = '' }, { logins }) => ({ ...logins, current: role ? { role, password } : undefined })}
+      body={({ role, password = '', keep }, { logins }) => ({ ...logins, keep: splitList(keep), current: role ? { role, password } : undefined })}
       doneText="The cluster has the passwords"
-      command={({ applications }) => [
+      command={({ applications, keep }) => [
         'cluster',
         'secure',
         lastId(cluster),
-        ...splitList(applications).map((role): Word => ['--app', role]),
+        ...[...splitList(applications), ...splitList(keep)].map((role): Word => ['--app', role]),
       ]}
     />
   )

@@ -10,7 +10,7 @@ import { lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
 import { Section, SideBySide } from '@/ui/Page'
 import { Time } from '@/ui/Time'
-import { ChangePasswords } from './Passwords'
+import { ChangePasswords, ReplaceLostPasswords } from './Passwords'
 import { Secure, StartMigration } from './StartMigration'
 
 const worstFirst = ['bad', 'warn', 'idle', 'ok'] as const
@@ -75,7 +75,10 @@ export function Protection({ cluster, summary, idle }: { cluster: string; summar
             {idle && <StartMigration cluster={cluster} small />}
             {data && <ProtectionActions status={data} />}
             {idle && rows.some(({ name, required }) => name === 'logins' && required) && (
-              <ChangePasswords cluster={cluster} />
+              <>
+                <ChangePasswords cluster={cluster} />
+                <ReplaceLostPasswords cluster={cluster} />
+              </>
             )}
             {summary && <DismissReopening summary={summary} />}
           </Group>

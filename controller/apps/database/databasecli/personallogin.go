@@ -1,0 +1,65 @@
+package databasecli
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"os/signal"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// withPersonalLogin uses the passwords file in this folder if CSM cannot give the caller a login.
+func (x cqlsh) withPersonalLogin() error {
+	x.Wait = true
+	login, _, err := cli.Send(x.Session, op.CreatePersonalLogin(x.cluster, api.NewPersonalLogin{Duration: x.ttl}))
+	if err != nil {
+		return x.fallBackToFile(err)
+	}
+	if x.DryRun {
+		return nil
+	}
+
+	signals := catchSignals()
+	defer signal.Stop(signals)
+	defer endPersonalLogin(x.Session, login)
+
+	x.Say("you are the superuser %q until cqlsh exits, or until %s", login.Role, x.At(login.ExpireTime))
+	return x.withLogin(api.RingLogin{Role: login.Role, Password: login.Password})
+}
+
+// fallBackToFile returns the refusal if it is a second person's, or the caller's own mistake.
+func (x cqlsh) fallBackToFile(refusal error) error {
+	file := migrationcli.PasswordsFile(resource.Last(x.cluster))
+	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
+		return refusal
+	}
+
+	switch fault.From(refusal).Reason {
+	case "no-own-superuser", "database-not-connected", "not-allowed", "role-pending", "ring-unavailable", "ring-unreachable":
+		x.Say("using the superuser in %s: %s", file, ui.OneLine(fault.From(refusal).Message))
+		return x.withSavedPassword()
+	}
+	return refusal
+}
+
+func endPersonalLogin(s *cli.Session, login api.PersonalLogin) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Cmd.Context()), ui.DefaultTimeout)
+	defer cancel()
+
+	ended, _, err := cli.Do(ctx, s, op.EndPersonalLogin(login.Name))
+	if err != nil {
+		s.Say("warning: the login lasts until %s: %v; end it with `csm db revoke --role %s -c %s`", s.At(login.ExpireTime), err,
+			login.Role, resource.Segment(login.Name, "clusters"))
+	} else if len(ended.Made) > 0 {
+		s.Say("your login ends; the roles that it created stay: %s", ui.OneLine(strings.Join(ended.Made, ", ")))
+	}
+}

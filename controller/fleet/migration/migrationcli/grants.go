@@ -1,0 +1,57 @@
+package migrationcli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// parseGrants reads the values of --grant. A role's name may contain "=", and a keyspace's may not.
+func parseGrants(values []string) (grants []api.RingGrant, err error) {
+	for _, value := range values {
+		at := strings.LastIndex(value, "=")
+		keyspaces := strings.FieldsFunc(value[at+1:], func(r rune) bool { return r == ',' || r == ' ' })
+		if at < 1 || len(keyspaces) == 0 {
+			return nil, fault.New(fault.Invalid, "usage", "--grant %.60q names no role or no keyspace", value).
+				Do("write it like orders=shop,billing")
+		}
+		grants = append(grants, api.RingGrant{Role: strings.TrimSpace(value[:at]), Keyspaces: keyspaces})
+	}
+	return grants, nil
+}
+
+func (p *passwords) keyspacesOf(role string) (keyspaces []string) {
+	for _, g := range p.grants {
+		if g.Role == role {
+			keyspaces = append(keyspaces, g.Keyspaces...)
+		}
+	}
+	return keyspaces
+}
+
+// describeAccess says what a new application gets. isFirst is true at the first securing.
+func (p *passwords) describeAccess(role string, isFirst bool) string {
+	switch named := p.keyspacesOf(role); {
+	case len(named) > 0:
+		return role + " gets " + strings.Join(named, ", ")
+	case role == "medusa":
+		return role + " gets all keyspaces, which a restore needs"
+	case isFirst:
+		return role + " gets the keyspaces that exist at the end of this run, and may create more; --grant names fewer"
+	}
+	return role + " gets no keyspace until you name one, with --grant or `csm db grant`"
+}
+
+// isFirstSecuring mirrors the controllers' rule, for the words of a plan.
+func isFirstSecuring(stages []api.SecureStage) bool {
+	return slices.ContainsFunc([]string{"superuser", "logins", "permissions"}, func(name string) bool { return stateOf(stages, name) == "pending" })
+}
+
+// keepNamed keeps the logins among --app that a plan would disable. They have their passwords already.
+func (p *passwords) keepNamed(plan *api.SecurePlan) {
+	p.kept = slices.DeleteFunc(slices.Clone(p.apps), func(role string) bool {
+		return !slices.Contains(plan.Unchosen, role) || p.hasApp(role)
+	})
+}
