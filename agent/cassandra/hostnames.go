@@ -73,19 +73,6 @@ func (i *Instance) addSeeds(top *snakeyaml.Mapping) {
 	}
 }
 
-// IsSeed reports whether the node's own list of seeds names it.
-func (i *Instance) IsSeed() bool {
-	return slices.ContainsFunc(i.Seeds, func(seed string) bool {
-		host, _ := i.splitSeed(seed)
-		if address, err := netip.ParseAddr(strings.Trim(host, "[]")); err == nil {
-			return address == i.Broadcast
-		}
-
-		known := i.hostName(nameOf(host))
-		return known != nil && slices.Contains(known.Addresses, i.Broadcast)
-	})
-}
-
 // hostOf returns the text from which Cassandra resolves an address option, or "" if it takes the address of an interface.
 func hostOf(top *snakeyaml.Mapping, key, interfaceKey, absent string) string {
 	host, isSet := top.Scalar(key)

@@ -1141,6 +1141,7 @@ components:
             - group
             - api
             - bundle
+            - shell
             - foreign
           type: string
       required:
@@ -4285,6 +4286,9 @@ components:
           type:
             - array
             - "null"
+        unknown:
+          description: only the ring knows the role's grants, and it does not answer
+          type: boolean
       required:
         - cluster
       type: object
@@ -4890,6 +4894,23 @@ components:
       required:
         - token
         - credential
+      type: object
+    ConfirmedLogins:
+      additionalProperties: false
+      properties:
+        roles:
+          description: of the database's unknownLogins
+          examples:
+            - - reporting
+          items:
+            type: string
+          maxItems: 250
+          minItems: 1
+          type:
+            - array
+            - "null"
+      required:
+        - roles
       type: object
     ControlAttestation:
       additionalProperties: false
@@ -5598,6 +5619,9 @@ components:
           description: how long the nodes' caches may delay the end of access
           format: double
           type: number
+        hasSuperuser:
+          description: the latest survey found CSM's own superuser
+          type: boolean
         keyspaces:
           description: 'only in the answer to setUp: the keyspaces that it granted to CSM'
           items:
@@ -5636,6 +5660,20 @@ components:
             - ready
             - unreachable
           type: string
+        superusers:
+          description: those with a password that the latest survey found, without CSM's and personal ones
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        unknownLogins:
+          description: the first logins that wait for a confirmation
+          items:
+            $ref: '#/components/schemas/UnknownLogin'
+          type:
+            - array
+            - "null"
       required:
         - name
         - role
@@ -5777,7 +5815,7 @@ components:
             - array
             - "null"
         holder:
-          description: the bundle or the directory user that the role is for
+          description: the bundle or the person that the role is for
           type: string
         identities:
           description: SPIFFE IDs that log in as the role
@@ -5849,6 +5887,7 @@ components:
             - group
             - api
             - bundle
+            - shell
           type: string
         state:
           enum:
@@ -9266,7 +9305,7 @@ components:
       additionalProperties: false
       properties:
         add:
-          description: applications to create, with access to all keyspaces
+          description: applications to create
           items:
             $ref: '#/components/schemas/RingLogin'
           maxItems: 50
@@ -9278,6 +9317,14 @@ components:
           items:
             $ref: '#/components/schemas/RingLogin'
           maxItems: 257
+          type:
+            - array
+            - "null"
+        grants:
+          description: the keyspaces of those; an application gets no others
+          items:
+            $ref: '#/components/schemas/RingGrant'
+          maxItems: 50
           type:
             - array
             - "null"
@@ -10630,6 +10677,19 @@ components:
         - id
         - reason
       type: object
+    NewPersonalLogin:
+      additionalProperties: false
+      properties:
+        duration:
+          description: 5s to 24h
+          examples:
+            - 1h
+          maxLength: 32
+          minLength: 1
+          type: string
+      required:
+        - duration
+      type: object
     NewPushTarget:
       additionalProperties: false
       properties:
@@ -11403,6 +11463,34 @@ components:
             - "null"
       required:
         - receipts
+      type: object
+    OwnLoginChanges:
+      additionalProperties: false
+      properties:
+        add:
+          description: applications to create
+          items:
+            $ref: '#/components/schemas/RingLogin'
+          maxItems: 50
+          type:
+            - array
+            - "null"
+        change:
+          description: existing roles with their new passwords
+          items:
+            $ref: '#/components/schemas/RingLogin'
+          maxItems: 257
+          type:
+            - array
+            - "null"
+        grants:
+          description: the keyspaces of those; an application gets no others
+          items:
+            $ref: '#/components/schemas/RingGrant'
+          maxItems: 50
+          type:
+            - array
+            - "null"
       type: object
     PageAPIKey:
       additionalProperties: false
@@ -13589,6 +13677,35 @@ components:
         - role
         - keyspace
         - permission
+      type: object
+    PersonalLogin:
+      additionalProperties: false
+      properties:
+        expireTime:
+          format: date-time
+          type: string
+        made:
+          description: 'only in the answer that ends the login: the roles that it has created, which stay'
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        name:
+          examples:
+            - tenants/default/clusters/prod-eu/databaseRoles/alice_k3m7q2xw
+          type: string
+        password:
+          description: only in the answer that creates the login; CSM keeps no copy
+          type: string
+        role:
+          examples:
+            - alice_k3m7q2xw
+          type: string
+      required:
+        - name
+        - role
+        - expireTime
       type: object
     Plan:
       additionalProperties: false
@@ -16291,6 +16408,30 @@ components:
       required:
         - name
       type: object
+    RingGrant:
+      additionalProperties: false
+      properties:
+        keyspaces:
+          description: also CREATE for keyspaces that it creates, or * for all
+          examples:
+            - - shop
+          items:
+            type: string
+          maxItems: 100
+          minItems: 1
+          type:
+            - array
+            - "null"
+        role:
+          examples:
+            - orders
+          maxLength: 128
+          minLength: 1
+          type: string
+      required:
+        - role
+        - keyspaces
+      type: object
     RingHealth:
       additionalProperties: false
       properties:
@@ -16353,7 +16494,7 @@ components:
       additionalProperties: false
       properties:
         applications:
-          description: roles to create, with access to all keyspaces
+          description: roles to create
           items:
             $ref: '#/components/schemas/RingLogin'
           maxItems: 50
@@ -16363,6 +16504,22 @@ components:
         current:
           $ref: '#/components/schemas/RingLogin'
           description: an existing superuser, if the role cassandra has lost its default password
+        grants:
+          description: 'default: the existing keyspaces and CREATE at the first securing, later none'
+          items:
+            $ref: '#/components/schemas/RingGrant'
+          maxItems: 50
+          type:
+            - array
+            - "null"
+        keep:
+          description: existing logins that stay on a ring that had no logins
+          items:
+            type: string
+          maxItems: 50
+          type:
+            - array
+            - "null"
         superuser:
           $ref: '#/components/schemas/RingLogin'
           description: the new superuser; another password replaces a lost one
@@ -18347,6 +18504,9 @@ components:
           type:
             - array
             - "null"
+        hasSuperuser:
+          description: CSM has its own superuser on the ring, so the run needs no password
+          type: boolean
         hostNames:
           description: add these to the names of the nodes before the start
           items:
@@ -18383,6 +18543,13 @@ components:
         stages:
           items:
             $ref: '#/components/schemas/SecureStage'
+          type:
+            - array
+            - "null"
+        unchosen:
+          description: the logins that lose their access, unless setLogins keeps them
+          items:
+            type: string
           type:
             - array
             - "null"
@@ -20709,6 +20876,16 @@ components:
       required:
         - role
         - scope
+      type: object
+    UnknownLogin:
+      additionalProperties: false
+      properties:
+        role:
+          type: string
+        superuser:
+          type: boolean
+      required:
+        - role
       type: object
     UnsealControllerRequest:
       additionalProperties: false
@@ -35236,6 +35413,63 @@ paths:
       tags:
         - database roles
       x-csm-permission: database:apply
+  /v1/tenants/{tenant}/clusters/{cluster}/database:changeLogins:
+    post:
+      operationId: changeDatabaseLogins
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/OwnLoginChanges'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Database'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Add applications or change passwords with CSM's own superuser; none is stored
+      tags:
+        - database roles
+      x-csm-permission: database:connect
   /v1/tenants/{tenant}/clusters/{cluster}/database:check:
     post:
       operationId: checkDatabase
@@ -35285,6 +35519,64 @@ paths:
       tags:
         - database roles
       x-csm-permission: database:check
+  /v1/tenants/{tenant}/clusters/{cluster}/database:confirmLogins:
+    post:
+      operationId: confirmDatabaseLogins
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              roles:
+                - reporting
+            schema:
+              $ref: '#/components/schemas/ConfirmedLogins'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Database'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Confirm logins that a secured ring had, and that no operator was known to have chosen
+      tags:
+        - database roles
+      x-csm-permission: database:connect
   /v1/tenants/{tenant}/clusters/{cluster}/database:connect:
     post:
       operationId: connectDatabase
@@ -35341,6 +35633,60 @@ paths:
       tags:
         - database roles
       x-csm-permission: database:connect
+  /v1/tenants/{tenant}/clusters/{cluster}/database:createPersonalLogin:
+    post:
+      operationId: createPersonalLogin
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              duration: 1h
+            schema:
+              $ref: '#/components/schemas/NewPersonalLogin'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PersonalLogin'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a superuser with your name, which ends by itself
+      tags:
+        - database roles
+      x-csm-permission: database:administer
   /v1/tenants/{tenant}/clusters/{cluster}/database:disconnect:
     post:
       operationId: disconnectDatabase
@@ -35807,6 +36153,52 @@ paths:
       tags:
         - database roles
       x-csm-permission: databaseRole:get
+  /v1/tenants/{tenant}/clusters/{cluster}/databaseRoles/{databaseRole}:end:
+    post:
+      operationId: endPersonalLogin
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/databaseRole'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PersonalLogin'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: End a personal login early, and list the roles that it has created
+      tags:
+        - database roles
+      x-csm-permission: databaseRole:delete
   /v1/tenants/{tenant}/clusters/{cluster}/databaseRoles/{databaseRole}:update:
     post:
       operationId: updateDatabaseRole

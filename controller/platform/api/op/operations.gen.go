@@ -1510,14 +1510,29 @@ func ApplyDatabase(name string, body api.RolesFile) Request[api.DatabasePlan] {
 	return request[api.DatabasePlan]("POST", named(name, "/database:apply", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
+// ChangeDatabaseLogins: Add applications or change passwords with CSM's own superuser; none is stored.
+func ChangeDatabaseLogins(name string, body api.OwnLoginChanges) Request[api.Database] {
+	return request[api.Database]("POST", named(name, "/database:changeLogins", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
 // CheckDatabase: Survey a ring and read its directory groups now.
 func CheckDatabase(name string) Request[api.Database] {
 	return request[api.Database]("POST", named(name, "/database:check", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
+// ConfirmDatabaseLogins: Confirm logins that a secured ring had, and that no operator was known to have chosen.
+func ConfirmDatabaseLogins(name string, body api.ConfirmedLogins) Request[api.Database] {
+	return request[api.Database]("POST", named(name, "/database:confirmLogins", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
 // ConnectDatabase: Create CSM's login to a ring.
 func ConnectDatabase(name string, body api.DatabaseLogin) Request[api.Database] {
 	return request[api.Database]("POST", named(name, "/database:connect", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
+// CreatePersonalLogin: Get a superuser with your name, which ends by itself.
+func CreatePersonalLogin(name string, body api.NewPersonalLogin) Request[api.PersonalLogin] {
+	return request[api.PersonalLogin]("POST", named(name, "/database:createPersonalLogin", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
 // DisconnectDatabase: Stop managing the roles of a ring.
@@ -1573,6 +1588,11 @@ func DeleteDatabaseRole(name string) Request[api.DatabaseRole] {
 // GetDatabaseRole: Get a Cassandra role with its drift and proofs.
 func GetDatabaseRole(name string) Request[api.DatabaseRole] {
 	return request[api.DatabaseRole]("GET", named(name, "", "tenants/{tenant}/clusters/{cluster}/databaseRoles/{databaseRole}"), nil, nil)
+}
+
+// EndPersonalLogin: End a personal login early, and list the roles that it has created.
+func EndPersonalLogin(name string) Request[api.PersonalLogin] {
+	return request[api.PersonalLogin]("POST", named(name, ":end", "tenants/{tenant}/clusters/{cluster}/databaseRoles/{databaseRole}"), nil, nil)
 }
 
 // UpdateDatabaseRole: Change a Cassandra role, and wait up to 20 s for the ring.

@@ -1444,14 +1444,29 @@ func (m Methods) ApplyDatabase(ctx context.Context, tenant, cluster string, body
 	return callJSON[DatabasePlan](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:apply", tenant, cluster), body, opts)
 }
 
+// ChangeDatabaseLogins: Add applications or change passwords with CSM's own superuser; none is stored.
+func (m Methods) ChangeDatabaseLogins(ctx context.Context, tenant, cluster string, body OwnLoginChanges, opts ...option.Option) (*Database, error) {
+	return callJSON[Database](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:changeLogins", tenant, cluster), body, opts)
+}
+
 // CheckDatabase: Survey a ring and read its directory groups now.
 func (m Methods) CheckDatabase(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Database, error) {
 	return callJSON[Database](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:check", tenant, cluster), nil, opts)
 }
 
+// ConfirmDatabaseLogins: Confirm logins that a secured ring had, and that no operator was known to have chosen.
+func (m Methods) ConfirmDatabaseLogins(ctx context.Context, tenant, cluster string, body ConfirmedLogins, opts ...option.Option) (*Database, error) {
+	return callJSON[Database](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:confirmLogins", tenant, cluster), body, opts)
+}
+
 // ConnectDatabase: Create CSM's login to a ring.
 func (m Methods) ConnectDatabase(ctx context.Context, tenant, cluster string, body DatabaseLogin, opts ...option.Option) (*Database, error) {
 	return callJSON[Database](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:connect", tenant, cluster), body, opts)
+}
+
+// CreatePersonalLogin: Get a superuser with your name, which ends by itself.
+func (m Methods) CreatePersonalLogin(ctx context.Context, tenant, cluster string, body NewPersonalLogin, opts ...option.Option) (*PersonalLogin, error) {
+	return callJSON[PersonalLogin](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:createPersonalLogin", tenant, cluster), body, opts)
 }
 
 // DisconnectDatabase: Stop managing the roles of a ring.
@@ -1497,6 +1512,11 @@ func (m Methods) DeleteDatabaseRole(ctx context.Context, tenant, cluster, databa
 // GetDatabaseRole: Get a Cassandra role with its drift and proofs.
 func (m Methods) GetDatabaseRole(ctx context.Context, tenant, cluster, databaseRole string, opts ...option.Option) (*DatabaseRole, error) {
 	return callJSON[DatabaseRole](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/databaseRoles/%s", tenant, cluster, databaseRole), nil, opts)
+}
+
+// EndPersonalLogin: End a personal login early, and list the roles that it has created.
+func (m Methods) EndPersonalLogin(ctx context.Context, tenant, cluster, databaseRole string, opts ...option.Option) (*PersonalLogin, error) {
+	return callJSON[PersonalLogin](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/databaseRoles/%s:end", tenant, cluster, databaseRole), nil, opts)
 }
 
 // UpdateDatabaseRole: Change a Cassandra role, and wait up to 20 s for the ring.

@@ -118,7 +118,7 @@ type AccessReviewItem struct {
 	Owner       string    `json:"owner,omitzero"`   // subject that decides
 	Role        string    `json:"role"`
 	SinceTime   time.Time `json:"sinceTime,omitzero"` // when CSM created or took over the role; Cassandra records no such time
-	Source      string    `json:"source"`             // foreign: CSM does not own the role (known values: file, group, api, bundle, foreign)
+	Source      string    `json:"source"`             // foreign: CSM does not own the role (known values: file, group, api, bundle, shell, foreign)
 }
 
 type ACMEAccount struct {
@@ -941,6 +941,7 @@ type ClusterAccess struct {
 	Differs  bool        `json:"differs,omitzero"`  // the ring does not have the role as declared
 	Grants   []DataGrant `json:"grants,omitzero"`   // as declared
 	MemberOf []string    `json:"memberOf,omitzero"` // it also has the permissions of these roles
+	Unknown  bool        `json:"unknown,omitzero"`  // only the ring knows the role's grants, and it does not answer
 }
 
 type ClusterChange struct {
@@ -1083,6 +1084,10 @@ type ConfirmWebauthnRequest struct {
 	Credential map[string]json.RawMessage `json:"credential"` // the PublicKeyCredential as JSON
 	Label      *string                    `json:"label,omitzero"`
 	Token      string                     `json:"token"`
+}
+
+type ConfirmedLogins struct {
+	Roles []string `json:"roles"` // of the database's unknownLogins
 }
 
 type ControlAttestation struct {
@@ -1276,16 +1281,19 @@ type DataKey struct {
 }
 
 type Database struct {
-	Authority         string      `json:"authority,omitzero"` // signs their client certificate; default: the cluster's
-	Conditions        []Condition `json:"conditions,omitzero"`
-	EndsWithinSeconds float64     `json:"endsWithinSeconds"`  // how long the nodes' caches may delay the end of access
-	Keyspaces         []string    `json:"keyspaces,omitzero"` // only in the answer to setUp: the keyspaces that it granted to CSM
-	Login             string      `json:"login,omitzero"`     // how clients log in (known values: certificate, password, none)
-	Name              string      `json:"name"`
-	Role              string      `json:"role"` // Cassandra role of the controllers
-	Roles             RoleCounts  `json:"roles"`
-	Setup             []string    `json:"setup"` // CQL that a superuser runs once
-	State             string      `json:"state"` // (known values: unchecked, ready, unreachable)
+	Authority         string         `json:"authority,omitzero"` // signs their client certificate; default: the cluster's
+	Conditions        []Condition    `json:"conditions,omitzero"`
+	EndsWithinSeconds float64        `json:"endsWithinSeconds"`     // how long the nodes' caches may delay the end of access
+	HasSuperuser      bool           `json:"hasSuperuser,omitzero"` // the latest survey found CSM's own superuser
+	Keyspaces         []string       `json:"keyspaces,omitzero"`    // only in the answer to setUp: the keyspaces that it granted to CSM
+	Login             string         `json:"login,omitzero"`        // how clients log in (known values: certificate, password, none)
+	Name              string         `json:"name"`
+	Role              string         `json:"role"` // Cassandra role of the controllers
+	Roles             RoleCounts     `json:"roles"`
+	Setup             []string       `json:"setup"`                  // CQL that a superuser runs once
+	State             string         `json:"state"`                  // (known values: unchecked, ready, unreachable)
+	Superusers        []string       `json:"superusers,omitzero"`    // those with a password that the latest survey found, without CSM's and personal ones
+	UnknownLogins     []UnknownLogin `json:"unknownLogins,omitzero"` // the first logins that wait for a confirmation
 }
 
 type DatabaseLogin struct {
@@ -1316,7 +1324,7 @@ type DatabaseRole struct {
 	EndTime      time.Time   `json:"endTime,omitzero"` // when the end was proved on the last node
 	ExpireTime   time.Time   `json:"expireTime,omitzero"`
 	Grants       []DataGrant `json:"grants,omitzero"`
-	Holder       string      `json:"holder,omitzero"`      // the bundle or the directory user that the role is for
+	Holder       string      `json:"holder,omitzero"`      // the bundle or the person that the role is for
 	Identities   []string    `json:"identities,omitzero"`  // SPIFFE IDs that log in as the role
 	LastUseTime  time.Time   `json:"lastUseTime,omitzero"` // when a survey last saw an open session, to within five minutes
 	Login        bool        `json:"login,omitzero"`
@@ -1331,7 +1339,7 @@ type DatabaseRole struct {
 	Revived      string      `json:"revived,omitzero"`   // why the role may give access that CSM has ended, as after a restore of Cassandra
 	RevokedBy    string      `json:"revokedBy,omitzero"` // the access review that keeps the role from being created again
 	Role         string      `json:"role"`               // name in Cassandra; capitals count
-	Source       string      `json:"source"`             // (known values: file, group, api, bundle)
+	Source       string      `json:"source"`             // (known values: file, group, api, bundle, shell)
 	State        string      `json:"state"`              // (known values: pending, active, ending, ended)
 }
 
@@ -2275,8 +2283,9 @@ type LoaderRequest struct {
 }
 
 type LoginChanges struct {
-	Add       []RingLogin `json:"add,omitzero"`    // applications to create, with access to all keyspaces
+	Add       []RingLogin `json:"add,omitzero"`    // applications to create
 	Change    []RingLogin `json:"change,omitzero"` // existing roles with their new passwords
+	Grants    []RingGrant `json:"grants,omitzero"` // the keyspaces of those; an application gets no others
 	Superuser RingLogin   `json:"superuser"`       // with its present password
 }
 
@@ -2621,6 +2630,10 @@ type NewLegalHold struct {
 	Reason string `json:"reason"`
 }
 
+type NewPersonalLogin struct {
+	Duration string `json:"duration"` // 5s to 24h
+}
+
 type NewPushTarget struct {
 	AgentYaml     *string  `json:"agentYaml,omitzero"`     // default: ~/.local/state/csm/agent.yaml of runAs
 	CassandraYaml *string  `json:"cassandraYaml,omitzero"` // default: found on the host
@@ -2820,6 +2833,12 @@ type OrderReceipts struct {
 	Receipts []OrderReceipt `json:"receipts"`
 }
 
+type OwnLoginChanges struct {
+	Add    []RingLogin `json:"add,omitzero"`    // applications to create
+	Change []RingLogin `json:"change,omitzero"` // existing roles with their new passwords
+	Grants []RingGrant `json:"grants,omitzero"` // the keyspaces of those; an application gets no others
+}
+
 type Part struct {
 	Awaits  []Reason `json:"awaits,omitzero"`
 	Phase   string   `json:"phase"`
@@ -2837,6 +2856,14 @@ type PermissionUse struct {
 	Permission string `json:"permission"`
 	Role       string `json:"role"`
 	Table      string `json:"table,omitzero"`
+}
+
+type PersonalLogin struct {
+	ExpireTime time.Time `json:"expireTime"`
+	Made       []string  `json:"made,omitzero"` // only in the answer that ends the login: the roles that it has created, which stay
+	Name       string    `json:"name"`
+	Password   string    `json:"password,omitzero"` // only in the answer that creates the login; CSM keeps no copy
+	Role       string    `json:"role"`
 }
 
 type Plan struct {
@@ -3575,6 +3602,11 @@ type Rewrapped struct {
 	Version         int64  `json:"version,omitzero"` // of the transit key that encrypts it now
 }
 
+type RingGrant struct {
+	Keyspaces []string `json:"keyspaces"` // also CREATE for keyspaces that it creates, or * for all
+	Role      string   `json:"role"`
+}
+
 type RingHealth struct {
 	AskTime       time.Time      `json:"askTime,omitzero"`
 	Cluster       string         `json:"cluster"`
@@ -3591,8 +3623,10 @@ type RingLogin struct {
 }
 
 type RingLogins struct {
-	Applications []RingLogin `json:"applications,omitzero"` // roles to create, with access to all keyspaces
+	Applications []RingLogin `json:"applications,omitzero"` // roles to create
 	Current      *RingLogin  `json:"current,omitzero"`      // an existing superuser, if the role cassandra has lost its default password
+	Grants       []RingGrant `json:"grants,omitzero"`       // default: the existing keyspaces and CREATE at the first securing, later none
+	Keep         []string    `json:"keep,omitzero"`         // existing logins that stay on a ring that had no logins
 	Superuser    *RingLogin  `json:"superuser,omitzero"`    // the new superuser; another password replaces a lost one
 }
 
@@ -4073,6 +4107,7 @@ type SecurePlan struct {
 	CanAdd       []string         `json:"canAdd,omitzero"`       // the stages that add takes
 	CanSkip      []string         `json:"canSkip,omitzero"`      // the stages that skip takes
 	Clients      []SecureClient   `json:"clients"`               // seen in the last 30 days
+	HasSuperuser bool             `json:"hasSuperuser,omitzero"` // CSM has its own superuser on the ring, so the run needs no password
 	HostNames    []AddedHostNames `json:"hostNames,omitzero"`    // add these to the names of the nodes before the start
 	Notes        []string         `json:"notes,omitzero"`        // side effects that need no decision
 	Quiet        string           `json:"quiet"`                 // how long clients are watched before each step that could cut them off
@@ -4080,7 +4115,8 @@ type SecurePlan struct {
 	Roles        []string         `json:"roles,omitzero"`        // the roles that the ring has, if CSM can read them
 	SecuredBy    string           `json:"securedBy,omitzero"`    // the migration that has already done all these stages
 	Stages       []SecureStage    `json:"stages"`
-	Warnings     []string         `json:"warnings"` // the outages, and what a person should decide before the start
+	Unchosen     []string         `json:"unchosen,omitzero"` // the logins that lose their access, unless setLogins keeps them
+	Warnings     []string         `json:"warnings"`          // the outages, and what a person should decide before the start
 }
 
 type SecureProgress struct {
@@ -4701,6 +4737,11 @@ type TrustRuleBody struct {
 type TrustRuleRole struct {
 	Role  string `json:"role"`
 	Scope string `json:"scope"`
+}
+
+type UnknownLogin struct {
+	Role      string `json:"role"`
+	Superuser bool   `json:"superuser,omitzero"`
 }
 
 type UnsealControllerRequest struct {
