@@ -67,7 +67,7 @@ func TestARingWithTLSGetsThePeerCAUnaskedAndNeverSplits(t *testing.T) {
 			}
 		}
 	}
-	r.spec.Add = []string{tlschange.Endpoints, tlschange.JMXClosed, tlschange.PostQuantum}
+	r.spec.Add = []string{tlschange.Endpoints}
 	r.start()
 	linkedUntil(migration.Done)
 	r.allRun(allClosed())

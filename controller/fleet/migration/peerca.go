@@ -32,13 +32,16 @@ func (d *draft) whyNoPeerCA() string {
 
 // mustEndAdoption reports whether a node that keeps its previous keystore is to get the peer CA.
 func (d *draft) mustEndAdoption() bool {
-	if !d.isRelease13 || !slices.Contains(d.Spec.Doors, tlschange.NodesOnly) {
-		return false
-	}
-
-	lacksPeerCA := func(m *member) bool { return !trustsOnlyPeers(m.Origin.Internode) }
-	return d.isAdopting() && slices.ContainsFunc(d.members, lacksPeerCA)
+	return d.isRelease13 && d.isAdopting() && d.addsPeerCA(d.Spec.Doors)
 }
+
+func (r *run) addsPeerCA(optionalStages []string) bool {
+	lacksPeerCA := func(m *member) bool { return !trustsOnlyPeers(m.Origin.Internode) }
+	return slices.Contains(optionalStages, tlschange.NodesOnly) && slices.ContainsFunc(r.members, lacksPeerCA)
+}
+
+// hasLastPass reports whether the stages so far restart the nodes in the last pass, so that a further one costs no restart.
+func (d *draft) hasLastPass() bool { return d.needsPass(tlschange.Require) || d.addsPeerCA(d.chosen) }
 
 func (d *draft) warnOfPeerCA(a *advice) {
 	if d.Secure.EndsAdoption {

@@ -34,7 +34,7 @@ func (d *draft) adviseOnTools(a *advice) {
 		}
 	}
 	if d.hasMedusa() && d.isRelease13 {
-		a.warn("the last pass waits until medusa.ini names a bundle on each node with Medusa (docs/guides/tools.md#medusa)")
+		a.warn("CSM waits before each step that would stop Medusa, until medusa.ini names a bundle (docs/guides/tools.md#medusa)")
 	}
 	d.adviseOnHistory(a)
 }

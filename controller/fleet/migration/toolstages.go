@@ -28,7 +28,7 @@ func (d *draft) closingJMXIsFree() bool {
 	if slices.Contains(d.chosen, tlschange.JMXLogin) && slices.Contains(d.Spec.Add, tlschange.JMXLogin) {
 		return true
 	}
-	return len(d.cluster.JMXClients()) == 0 && d.needsPass(tlschange.Require)
+	return len(d.cluster.JMXClients()) == 0 && d.hasLastPass()
 }
 
 func (d *draft) warnOfJMXLogin(a *advice) {

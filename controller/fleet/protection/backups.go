@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-var backupsLockedOut = health.Define(health.Kind{Type: "backups-locked-out", Scope: health.Node, Severity: health.Error,
+var backupsLockedOut = health.Define(health.Kind{Type: "backups-locked-out", Scope: health.Node, Severity: health.Error, Advice: true,
 	Check: health.CheckCassandra, Doc: "Medusa lacks the TLS settings or the login to JMX that its secured node demands."})
 
 // lockedOutBackups reports only what medusa.ini plainly lacks, because Medusa also works with a certificate and a role of the operator's.

@@ -102,6 +102,7 @@ func TestAnApplicationIsSetUpOnce(t *testing.T) {
 	s.must(err)
 	s.must(plainring.Exec(orders.driver, writeOrder))
 	s.run("db", "check")
+	s.prints("protection prove shop", "jmx-login") // it fails if a required protection was not tried
 
 	t.Run("JMX asks for the login of a live bundle", func(t *testing.T) {
 		s, login := system{s.System, t, s.ctx}, &jmx.Login{User: medusa.JMXUsername, Password: medusa.JMXPassword}

@@ -128,9 +128,6 @@ type ring struct {
 	refusal      error
 }
 
-func (r ring) Capabilities(context.Context, string) (database.Capabilities, error) {
-	return r.capabilities, nil
-}
 func (r ring) Check(context.Context, string, database.Login) ([]string, error) { return nil, r.refusal }
 
 func TestTheRingDecidesHowABundleLogsIn(t *testing.T) {
@@ -156,7 +153,7 @@ func TestTheRingDecidesHowABundleLogsIn(t *testing.T) {
 	} {
 		d := &Draft{Order: Order{Spec: bundle.Spec{Roles: []string{"orders"}}, AllowUnrevocable: c.allowUnrevocable}}
 		d.request.Reserved = identity
-		err := (&Service{Database: c.ring}).draftLogin(t.Context(), d)
+		err := (&Service{Database: c.ring}).draftLogin(t.Context(), d, c.ring.capabilities)
 		if got := orReason(d.Login, err); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
