@@ -18,6 +18,6 @@ linters:
 
 issues:
   # Only lines that are new since this release
-  new-from-rev: 9231b420
+  new-from-rev: 3e461f37
   max-issues-per-linter: 0
   max-same-issues: 0

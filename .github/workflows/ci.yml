@@ -17,7 +17,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # upgrade tests build the earlier releases
+          fetch-depth: 0 # upgrade tests build the latest release
           persist-credentials: false
       - uses: ./.github/actions/tools
       - run: bash .ci/run

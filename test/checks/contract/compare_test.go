@@ -164,22 +164,3 @@ service Agents
 		{"a new field", "service", "  new | number 5; type string\nservice", nil},
 	})
 }
-
-func TestChangesOfGoPackagesAreNamed(t *testing.T) {
-	check(t, "go.txt", `shared/fault
-  type Checker | is interface; methods Check
-  type Checker.Check() | type func()
-  type Error | is struct
-  type Error.Code | type fault.Code
-  func New | type func(string) *fault.Error
-`, []change{
-		{"a function is gone", "func New", "func Make", []string{"shared/fault func New: gone"}},
-		{"another signature", "func(string)", "func(string, int)",
-			[]string{"shared/fault func New: type was func(string) *fault.Error, is func(string, int) *fault.Error"}},
-		{"a field is gone", "  type Error.Code | type fault.Code\n", "", []string{"shared/fault type Error.Code: gone"}},
-		{"an interface asks for more", "methods Check", "methods Check|More",
-			[]string{"shared/fault type Checker: methods was Check, is Check|More"}},
-		{"a package is gone", "shared/fault", "shared/errors", []string{"shared/fault: gone"}},
-		{"a new function", "  func New", "  func More | type func()\n  func New", nil},
-	})
-}

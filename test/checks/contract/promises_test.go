@@ -14,8 +14,8 @@ import (
 
 const root = "../../.."
 
-// TestThePromisesOfEachReleaseAreKept fails when a script or program written against a release would stop working.
-func TestThePromisesOfEachReleaseAreKept(t *testing.T) {
+// TestThePromisesOfTheReleaseAreKept fails when a script or program written against the latest release would stop working.
+func TestThePromisesOfTheReleaseAreKept(t *testing.T) {
 	if err := programs.DependOnSources(root); err != nil {
 		t.Fatal(err)
 	}
@@ -27,9 +27,7 @@ func TestThePromisesOfEachReleaseAreKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, release := range released.All {
-		t.Run(release.Name(), func(t *testing.T) { compare(t, release, now) })
-	}
+	compare(t, released.Latest, now)
 }
 
 func compare(t *testing.T, release released.Release, now map[string]string) {

@@ -52,8 +52,6 @@ func Describe(tool, dir string) (map[string]string, error) {
 // writeOverlay lays this package into the tree, and the program that describes it into the package of csm-controller.
 func writeOverlay(path, tool, dir string) error {
 	replace := map[string]string{filepath.Join(dir, controller, "contract.go"): filepath.Join(tool, folder, "describe/program/main.go")}
-	const imported = "test/harness/gobuild/gobuild.go" // earlier releases lack it
-	replace[filepath.Join(dir, imported)] = filepath.Join(tool, imported)
 
 	err := filepath.WalkDir(filepath.Join(tool, folder), func(file string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || filepath.Ext(file) != ".go" || strings.HasSuffix(file, "_test.go") {

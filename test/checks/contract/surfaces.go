@@ -14,9 +14,6 @@ type Surface struct {
 // Compare returns what the code of now took back or made stricter, sorted.
 func (s Surface) Compare(was, now []Block) []Finding { return sorted(s.compare(was, now)) }
 
-// StoredOnceFinalized is the block of stored.txt that a release with audit events records. It has no refusals.
-const StoredOnceFinalized = "stored once finalized"
-
 // Surfaces are all kinds of promises.
 var Surfaces = []Surface{
 	{"commands.txt", "commands of csm, csm-agent and csm-controller, with their flags",
@@ -38,9 +35,6 @@ var Surfaces = []Surface{
 	{"protocol.txt", "protobuf messages, fields, enums, services and the bounds of fields",
 		"Agents and controllers of different releases talk to each other, and old entries stand in the raft log. Leave the old field as it is and add a new one under a new number.",
 		plain(protocolRules)},
-	{"go.txt", "exported names of shared/ and protocol/ with their types",
-		"Keep the old name as a wrapper around the new one, with a comment `Deprecated: use …`.",
-		plain(Rules{"type": same, "is": same, "methods": same, "generic": same})},
 	{"stored.txt", "texts that commands write into the replicated state",
 		"Each controller writes these texts itself, so controllers of different releases would store different states and report each other as damaged. Keep the text here, and word it again where it is shown.",
 		plain(Rules{})},

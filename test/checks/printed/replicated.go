@@ -12,10 +12,26 @@ import (
 var applyFiles = regexp.MustCompile(`/(rollout/gate|rotation/(gate|notes|seen)|systemca/(gate|plan)|migration/advance|` +
 	`freeze/expiry|state/finalize)\.go$`)
 
+// refusalRemedies are in refusals of Apply. A state stores their wording until its audit events are in force.
+var refusalRemedies = []string{
+	"remove it first: `csm node remove %s`",
+	"place: `csm node replace %s`",
+	"remove the node: `csm node remove %s`",
+	"look into it, then `csm node resume %s`",
+	"or `csm rollout abort %s`",
+	"`csm cluster onboard %s` adds our CA",
+	"`csm ca create --levels 2`",
+	"gone for good: `csm system remove %s`",
+	"remove the old one first: `csm system remove %s`",
+	"used the token: `csm system remove %s`",
+	"list them: `csm system join-token list`",
+}
+
 // replicated holds the texts that released controllers write into the replicated state, and that therefore cannot change.
 type replicated []string
 
 func readReplicated(repository string) (all replicated, err error) {
+	all = slices.Clone(refusalRemedies)
 	files, err := filepath.Glob(filepath.Join(repository, "test/checks/contract/releases/*/stored.txt"))
 	for _, file := range files {
 		text, err := os.ReadFile(file)

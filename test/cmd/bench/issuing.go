@@ -211,13 +211,8 @@ func (b *bench) plane(ctx context.Context, name string, n int, more ...func(*con
 
 // authority makes a root and an issuer per region with P-384 keys.
 func (b *bench) authority(ctx context.Context, p *controllers.Plane) error {
-	return createAuthority(ctx, p, object{"id": authorityID, "signatures": "classical"})
-}
-
-// createAuthority sends body, which must have the id authorityID, and adds an issuer per region.
-func createAuthority(ctx context.Context, p *controllers.Plane, body object) error {
 	base := "/v1/tenants/default/authorities"
-	if err := p.API.Do(ctx, http.MethodPost, base, body, nil); err != nil {
+	if err := p.API.Do(ctx, http.MethodPost, base, object{"id": authorityID, "signatures": "classical"}, nil); err != nil {
 		return err
 	}
 	for _, c := range p.Controllers {

@@ -88,7 +88,4 @@ var published = map[string][]row{
 		{"Write a backup and read it back", "backup, written and read back"},
 		{"Restore on an empty machine", "restore on an empty machine"},
 	},
-	"upgrade": {
-		{"Finalize an upgrade that copies 250,000 certificates", "table of certificates made again, its leader killed once"},
-	},
 }

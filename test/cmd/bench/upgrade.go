@@ -24,14 +24,14 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
 
-// upgrade replaces the controllers of the release one at a time, with a large ledger and under load. Then it
-// finalizes the upgrade: the table of certificates is made again, and the leader is killed in the middle of that.
+// upgrade replaces the controllers of the latest release one at a time, with a large ledger and under load. Then it
+// finalizes the upgrade.
 func (b *bench) upgrade(ctx context.Context) error {
 	rows := 250_000
 	if b.short {
 		rows = 20_000
 	}
-	old, err := released.First.Programs(ctx, ".")
+	old, err := released.Latest.Programs(ctx, ".")
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func (b *bench) upgrade(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := createAuthority(ctx, p, object{"id": authorityID}); err != nil { // that release has no choice of signatures
+	if err := b.authority(ctx, p); err != nil {
 		return err
 	}
 	if err := plant(ctx, p, rows); err != nil {
@@ -77,80 +77,38 @@ func (b *bench) upgrade(ctx context.Context) error {
 		}
 	}
 	b.addCalls("while controllers are replaced", l, load)
-	began := time.Now()
-	if err := p.API.Do(ctx, http.MethodPost, "/v1/system:finalizeUpgrade", map[string]string{"reason": "benchmark"}, nil); err != nil {
-		return err
+	if err := finalizeUpgrade(ctx, p); err != nil {
+		return fmt.Errorf("finalize the upgrade: %w\n%s", err, p.Tails(5))
 	}
-	if err := b.rebuilt(ctx, p, rows); err != nil {
-		return fmt.Errorf("%w\n%s", err, p.Tails(5))
-	}
-	b.add(figure{Name: "table of certificates made again, its leader killed once", Value: time.Since(began).Minutes(),
-		Unit: "min", Load: load})
-	b.addCalls("while the table is made again", l, load)
 	select {
 	case <-time.After(2 * b.phase()):
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	b.addCalls("after it", l, load)
+	b.addCalls("during and after finalizing", l, load)
 	var v struct{ Consistent bool }
 	if err := p.API.Do(ctx, http.MethodPost, "/v1/system:verify", nil, &v); err != nil {
 		return err
 	}
-	b.add(figure{Name: "controllers with another state after it", Value: map[bool]float64{false: 1}[v.Consistent],
+	b.add(figure{Name: "controllers with another state after finalizing", Value: map[bool]float64{false: 1}[v.Consistent],
 		Goal: "0", Holds: yes(v.Consistent), Load: load})
 	return nil
 }
 
-// rebuilt waits until every controller has the new table, and kills the leader when a third of the rows is copied.
-func (b *bench) rebuilt(ctx context.Context, p *controllers.Plane, rows int) error {
-	killed := false
-	return controllers.Eventually(ctx, 30*time.Minute, func() error {
-		for _, c := range p.Controllers {
-			phase, copied, err := rebuild(ctx, c)
-			if err != nil {
-				return err
-			}
-			if copied > rows/3 && !killed {
-				killed = true
-				leader, err := p.Leader(ctx)
-				if err != nil {
-					return err
-				}
-				leader.Kill()
-				return errors.Join(leader.Start(), p.Ready(ctx), errors.New("the leader was killed"))
-			}
-			if phase != "" {
-				return fmt.Errorf("%s: %s, %d rows", c.Name, phase, copied)
-			}
-		}
-		return nil
-	})
-}
+// finalizeUpgrade returns when no change of the schema waits.
+func finalizeUpgrade(ctx context.Context, p *controllers.Plane) error {
+	if err := p.API.Do(ctx, http.MethodPost, "/v1/system:finalizeUpgrade", map[string]string{"reason": "benchmark"}, nil); err != nil {
+		return err
+	}
 
-// rebuild reads how far a controller is from its file; phase is empty at the end.
-func rebuild(ctx context.Context, c *controllers.Controller) (phase string, copied int, err error) {
-	path, err := stateFile(c)
-	if err != nil {
-		return "", 0, err
-	}
-	db, err := sql.Open("sqlite", "file:"+path+"?_pragma=query_only(1)&_pragma=busy_timeout(1000)")
-	if err != nil {
-		return "", 0, err
-	}
-	defer db.Close()
-	var done int
-	if err := db.QueryRowContext(ctx, "SELECT count(*) FROM migrations WHERE number = 401").Scan(&done); err != nil {
-		return "", 0, err
-	}
-	if done == 0 {
-		return "waiting", 0, nil
-	}
-	err = db.QueryRowContext(ctx, "SELECT phase, copied FROM schema_rebuild").Scan(&phase, &copied)
-	if errors.Is(err, sql.ErrNoRows) {
-		err = nil
-	}
-	return phase, copied, err
+	return controllers.Eventually(ctx, 30*time.Minute, func() error {
+		var upgrade struct{ Opens []string }
+		err := p.API.Do(ctx, http.MethodGet, "/v1/system/upgrade", nil, &upgrade)
+		if err == nil && len(upgrade.Opens) > 0 {
+			return fmt.Errorf("not in force: %q", upgrade.Opens)
+		}
+		return err
+	})
 }
 
 func stateFile(c *controllers.Controller) (string, error) {

@@ -12,7 +12,7 @@ import (
 
 func TestTodayGoesOnWithTheRolesAndBundlesOfARelease(t *testing.T) {
 	needsFullTier(t)
-	old, err := released.Third.Programs(t.Context(), "../../..")
+	old, err := released.Latest.Programs(t.Context(), "../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,8 +28,7 @@ func TestTodayGoesOnWithTheRolesAndBundlesOfARelease(t *testing.T) {
 	h.must(c.Start())
 	h.must(h.Plane.Ready(t.Context()))
 
-	// The controller adds the identity that the release left out. Until that has reached the ring, a plan includes it.
-	h.await(access.LoginRole, func(r role) bool { return len(r.Identities) > 0 && r.State == "active" })
+	h.await(access.LoginRole, is("active"))
 	h.contains(h.apply(readerOnly), "no changes")
 	h.contains(h.csm("bundle", "get", access.Bundle), "shop_reader")
 	h.must(h.read(session))

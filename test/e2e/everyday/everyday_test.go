@@ -15,26 +15,27 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 )
 
-var record = flag.Bool("record", false, "run the scripts with the programs of their releases, and save the results")
+var record = flag.Bool("record", false, "run the scripts with the programs of the release, and save the results")
 
-func TestScriptsOfEachReleaseKeepWorking(t *testing.T) {
-	for _, release := range released.All {
-		scripts, err := filepath.Glob(filepath.Join("testdata", release.Name(), "*.txt"))
-		if err != nil || len(scripts) == 0 {
-			t.Errorf("release %s has no script in testdata (%v)", release.Name(), err)
-		}
+// scriptDir holds the scripts of the latest release, and their recordings.
+var scriptDir = filepath.Join("testdata", released.Latest.Name())
 
-		for _, script := range scripts {
-			stem := strings.TrimSuffix(script, ".txt")
-			t.Run(release.Name()+"/"+filepath.Base(stem), func(t *testing.T) {
-				if *record {
-					recordScript(t, release, script, stem+".json")
-					return
-				}
-				t.Parallel()
-				checkScript(t, script, stem+".json")
-			})
-		}
+func TestScriptsOfTheReleaseKeepWorking(t *testing.T) {
+	scripts, err := filepath.Glob(filepath.Join(scriptDir, "*.txt"))
+	if err != nil || len(scripts) == 0 {
+		t.Fatalf("%s has no script (%v)", scriptDir, err)
+	}
+
+	for _, script := range scripts {
+		stem := strings.TrimSuffix(script, ".txt")
+		t.Run(filepath.Base(stem), func(t *testing.T) {
+			if *record {
+				recordScript(t, script, stem+".json")
+				return
+			}
+			t.Parallel()
+			checkScript(t, script, stem+".json")
+		})
 	}
 }
 
@@ -68,8 +69,8 @@ func checkResult(t *testing.T, got, want result) {
 }
 
 // recordScript runs a script twice, and omits the fields that only one run printed.
-func recordScript(t *testing.T, release released.Release, script, recording string) {
-	bin, err := release.Programs(t.Context(), "../../..")
+func recordScript(t *testing.T, script, recording string) {
+	bin, err := released.Latest.Programs(t.Context(), "../../..")
 	must(t, err)
 
 	results := runScript(t, bin, script)

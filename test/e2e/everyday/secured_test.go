@@ -14,37 +14,29 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
-// firstAfterJoin is the line that follows @join in each day.txt. Recordings hold no line with @.
+// firstAfterJoin is the line that follows @join in day.txt. Recordings hold no line with @.
 const firstAfterJoin = "csm cluster list -o json"
 
 // scriptCluster is the name of the simulated ring. The real one is called shop.
 var scriptCluster = regexp.MustCompile(`\b` + ring.Cluster + `\b`)
 
-// The scripts share one node, because securing takes minutes. A line that several releases have runs once, and its result
-// must satisfy each of them.
-func TestScriptsOfEachReleaseWorkOnASecuredNode(t *testing.T) {
+func TestTheScriptOfTheReleaseWorksOnASecuredNode(t *testing.T) {
 	tier.Full(t) // secures a real Cassandra
 	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
 	defer cancel()
 	s := startSystem(ctx, t, programs.Dir(t))
 
-	results := map[string]result{}
-	for _, release := range released.All {
-		for _, want := range readRecording(t, filepath.Join("testdata", release.Name(), "day.json")) {
-			got, ran := results[want.Command]
-			if !ran && want.Command == firstAfterJoin {
-				secureNode(ctx, t, s)
-			}
-			if !ran {
-				got = runLine(ctx, t, s, scriptCluster.ReplaceAllString(want.Command, "shop"))
-				results[want.Command] = got
-			}
-
-			checkResult(t, got, want)
+	isSecured := false
+	for _, want := range readRecording(t, filepath.Join(scriptDir, "day.json")) {
+		if !isSecured && want.Command == firstAfterJoin {
+			secureNode(ctx, t, s)
+			isSecured = true
 		}
+
+		checkResult(t, runLine(ctx, t, s, scriptCluster.ReplaceAllString(want.Command, "shop")), want)
 	}
 
-	if _, secured := results[firstAfterJoin]; !secured {
+	if !isSecured {
 		t.Errorf("got no line %q, want it after @join", firstAfterJoin)
 	}
 }

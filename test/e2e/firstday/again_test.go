@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/cassandra-security-manager/csm/test/e2e/released"
 )
 
 func TestANewSystemSecuresTheNodeOfAnEndedTrial(t *testing.T) {
@@ -74,18 +72,4 @@ func TestAStoppingControllerIsNotCalledRunning(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	controller.exits(0)
-}
-
-func TestSafetyIsUnknownWhileTheControllerIsOfAnEarlierRelease(t *testing.T) {
-	fullOnly(t)
-	old, err := released.Fifth.Programs(t.Context(), "../../..")
-	must(t, err)
-
-	m := newMachine(t, 1)
-	join := m.open(old + "/csm-controller dev").await(printedJoin)
-	m.open(join + " --cassandra . --work-dir .").await(agentRuns)
-
-	if got, want := m.open("csm check safety").exits(3), "needs release 1.0.0"; !strings.Contains(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
 }

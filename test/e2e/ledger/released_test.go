@@ -12,7 +12,7 @@ import (
 
 func TestTodayReadsTheTablesThatAReleaseWrote(t *testing.T) {
 	tier.Full(t) // starts another Cassandra
-	old, err := released.Third.Programs(t.Context(), "../../..")
+	old, err := released.Latest.Programs(t.Context(), "../../..")
 	must(t, err)
 	s := newSiteOf(t, old, connectionTo(startNode(t)), "eu-west")
 	s.issueMany(5)

@@ -267,8 +267,7 @@ func (s *site) prints(script string, code int, words ...string) {
 	}
 }
 
-// statusCommand has the spelling that earlier releases know too.
-const statusCommand = "csm ledger status"
+const statusCommand = "csm system ledger status"
 
 // await repeats statusCommand until it prints all the words.
 func (s *site) await(words ...string) {

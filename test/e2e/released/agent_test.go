@@ -20,10 +20,7 @@ import (
 // written its stores, then today's starts with the same configuration and state folder.
 func TestAnAgentIsReplacedOnItsFolder(t *testing.T) {
 	t.Parallel()
-	withReleasedPrograms(t, replaceAgent)
-}
 
-func replaceAgent(t *testing.T, release released.Release) {
 	hosts, err := process.Claim(240, 1, 9640, 9641, 9642, 9643, 9644)
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +36,7 @@ func replaceAgent(t *testing.T, release released.Release) {
 		t.Fatal(err)
 	}
 	n := stopped(t, filepath.Join(dir, "n1"), hosts.Host(2))
-	was := controllers.NewAgent(filepath.Join(dir, "agent"), old(t, release), n)
+	was := controllers.NewAgent(filepath.Join(dir, "agent"), old(t), n)
 	if err := was.Write(p.Fleet("real"), "manage"); err != nil {
 		t.Fatal(err)
 	}

@@ -173,11 +173,8 @@ func (c *client) work(ctx context.Context, by http.RoundTripper, name string) er
 // back and there again, and finalizes the upgrade, while clients and agents go through HAProxy.
 func TestAnUpgradeBehindABalancerIsNotNoticed(t *testing.T) {
 	t.Parallel()
-	tier.Full(t) // builds every release
-	withReleasedPrograms(t, upgradeBehindABalancer)
-}
+	tier.Full(t) // needs HAProxy, and replaces each controller three times
 
-func upgradeBehindABalancer(t *testing.T, release released.Release) {
 	hosts, err := process.Claim(230, 6, 9640, 9641, 9642, 9643, 9644)
 	if err != nil {
 		t.Fatal(err)
@@ -185,7 +182,7 @@ func upgradeBehindABalancer(t *testing.T, release released.Release) {
 	t.Cleanup(hosts.Release)
 	dir := t.TempDir()
 	p, err := controllers.Start(t.Context(),
-		controllers.Options{Dir: dir, Bin: old(t, release), Host: hosts.Host,
+		controllers.Options{Dir: dir, Bin: old(t), Host: hosts.Host,
 			Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab",
 			Extra: "backup: {to: \"file://" + t.TempDir() + "\"}\n"})
 	if p != nil {
@@ -194,7 +191,7 @@ func upgradeBehindABalancer(t *testing.T, release released.Release) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &mixed{deployment: &deployment{System: &released.System{Plane: p, CSM: today(t)}, t: t, release: release}, of: map[string]string{}}
+	m := &mixed{deployment: &deployment{System: &released.System{Plane: p, CSM: today(t)}, t: t}, of: map[string]string{}}
 	m.csm("context", "set", "test", "--server", m.Servers(), "--ca-pin", p.API.Pin, "--cert", p.AdminFile, "--key", p.AdminFile)
 	const balancer = 4
 	balance(t, hosts, balancer)
@@ -216,7 +213,7 @@ func upgradeBehindABalancer(t *testing.T, release released.Release) {
 	agents()
 	c.now("today's is replaced by the release")
 	for _, x := range p.Controllers {
-		m.replace(x, old(t, release))
+		m.replace(x, old(t))
 	}
 	agents()
 	c.now("the release is replaced again")
@@ -255,7 +252,7 @@ func (m *mixed) joinedAt(hosts *process.Range, address string) (renew func()) {
 		map[string]any{"id": "real", "authority": "root", "cassandraName": "ring"}, nil))
 	fleet, names := m.Fleet("real"), []string{"n1", "n2"}
 	fleet.Controllers = []string{address}
-	for i, bin := range []string{old(m.t, m.release), today(m.t)} {
+	for i, bin := range []string{old(m.t), today(m.t)} {
 		dir := m.t.TempDir()
 		n := stopped(m.t, filepath.Join(dir, "node"), hosts.Host(5+i))
 		a := controllers.NewAgent(filepath.Join(dir, "agent"), bin, n)

@@ -17,7 +17,6 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
-	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const (
@@ -32,15 +31,15 @@ func today(t *testing.T) string {
 	return programs.Dir(t)
 }
 
-// building keeps two tests from building the same release.
+// building keeps two tests from building the release at once.
 var building sync.Mutex
 
-// old is the folder with the programs of a release.
-func old(t *testing.T, release released.Release) string {
+// old is the folder with the programs of the latest release.
+func old(t *testing.T) string {
 	t.Helper()
 	building.Lock()
 	defer building.Unlock()
-	bin, err := release.Programs(t.Context(), root)
+	bin, err := released.Latest.Programs(t.Context(), root)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,18 +52,6 @@ func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
 		if release == release.Whole() {
 			t.Run(release.Name(), func(t *testing.T) { test(t, release) })
 		}
-	}
-}
-
-// withReleasedPrograms runs a test that builds the programs of a release: for the latest, and in `make test-full` for all.
-func withReleasedPrograms(t *testing.T, test func(*testing.T, released.Release)) {
-	for _, release := range released.All {
-		t.Run(release.Name(), func(t *testing.T) {
-			if release != released.Latest && !tier.IsFull() {
-				t.Skip("builds an older release; runs with make test-full")
-			}
-			test(t, release)
-		})
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"regexp"
 
-	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
@@ -19,7 +18,6 @@ import (
 type planned struct {
 	State    string
 	Opens    []string
-	Copies   []struct{ Table string }
 	Findings []struct{ Message string }
 	Steps    []struct{ Title, State, Controller string }
 }
@@ -82,8 +80,7 @@ func (m *mixed) follow(bin string) {
 			if (c == leads) != (i == len(m.Controllers)-1) {
 				m.t.Errorf("controller %d in the plan is %s, and %s leads", i+1, c.Name, leads.Name)
 			}
-			// An old controller may answer, in its own words.
-			behind := regexp.MustCompile(`an older release runs on .*` + name + `|` + name + `.* run an older release`)
+			behind := regexp.MustCompile(`an older release runs on .*` + name)
 			if out, code := m.said("system", "finalize-upgrade", "--reason", "too early", "--dry-run"); i > 0 &&
 				(code != 3 || !behind.MatchString(out)) {
 				m.t.Errorf("finalizing while %s is old: exit code %d\n%s", name, code, out)
@@ -104,10 +101,6 @@ func (m *mixed) finalize() {
 	before := m.plan()
 	if before.State != "waiting" || len(before.Opens) == 0 {
 		m.t.Errorf("before finalizing: got %+v, want the state waiting, and new features", before)
-	}
-	copiesCertificates := len(before.Copies) == 1 && before.Copies[0].Table == "certificates"
-	if m.release == released.First && !copiesCertificates {
-		m.t.Errorf("copied tables: got %v, want only certificates", before.Copies)
 	}
 
 	out, code := m.said("system", "finalize-upgrade", "--reason", "it stays", "--dry-run")

@@ -27,11 +27,14 @@ const (
 	Fifth   Release = "0548a253ab9459103ccf44b6a30b4f3258fa3075"
 	Sixth   Release = "4859acb8e8a6e93da28e6129aed996495f3dd111" // 1.0.0
 	Seventh Release = "9231b420525471de73ecd6c286b7cde4f8e663dc" // 1.1.0
-	Latest          = Seventh
+	Eighth  Release = "3e461f3725862119f3537aec2c2e34721b53ccce" // 1.2.0
+
+	// Latest is the only release whose programs and scripts must work beside today's.
+	Latest = Eighth
 )
 
-// All lists the releases, oldest first.
-var All = []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh}
+// All lists the releases whose stored data must open, oldest first.
+var All = []Release{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth}
 
 // Whole returns the newest release up to r whose fixture is a whole system. Later fixtures hold only what their release added.
 func (r Release) Whole() Release {

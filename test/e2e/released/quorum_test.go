@@ -30,16 +30,11 @@ type mixed struct {
 // work before, in between and after.
 func TestControllersAreReplacedOneByOne(t *testing.T) {
 	t.Parallel()
-	withReleasedPrograms(t, replaceControllers)
-}
 
-func replaceControllers(t *testing.T, release released.Release) {
-	before, after := old(t, release), today(t)
-	m := &mixed{deployment: unpack(t, release.Whole(), before), of: map[string]string{}}
+	before, after := old(t), today(t)
+	m := &mixed{deployment: unpack(t, released.Latest.Whole(), before), of: map[string]string{}}
 	m.start()
-	if release != release.Whole() { // the release first upgrades the earlier fixture
-		m.changed(m.leader())
-	}
+	m.changed(m.leader()) // the release first upgrades the earlier fixture
 	m.issuers()
 	for _, c := range m.Controllers {
 		m.of[c.Name] = before
@@ -82,7 +77,7 @@ func (m *mixed) works() {
 	for _, c := range m.Controllers {
 		m.signs(c, "next")
 	}
-	// Not n00031: it is the canary of each stage's rollout, and an agent of an earlier release reloads only six times an hour.
+	// Not n00031: it is the canary of each stage's rollout, and an agent limits its reloads in an hour.
 	m.csm("node", "renew", "fresh/n00032", "--wait", "--timeout", "2m", "--reason", "in between")
 	m.changes()
 	m.csm("status", "--verify")

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
@@ -25,12 +24,12 @@ type user struct {
 	file  string
 }
 
-// start returns the administrator of a new system whose controllers are the programs in bin.
-func start(t *testing.T, bin, config string, regions ...string) user {
+// start returns the administrator of a new system.
+func start(t *testing.T, config string, regions ...string) user {
 	hosts, err := process.Claim(120, len(regions), 9640, 9641, 9642, 9643, 9644)
 	must(t, err)
 	t.Cleanup(hosts.Release)
-	p, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: bin, Host: hosts.Host, Regions: regions,
+	p, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: programs.Dir(t), Host: hosts.Host, Regions: regions,
 		Root: "lab", Extra: config})
 	if p != nil {
 		t.Cleanup(func() {
@@ -99,7 +98,7 @@ func approvalIn(out string) string {
 func TestATenantFromItsCreationToItsDeletion(t *testing.T) {
 	tier.Full(t)
 	t.Parallel()
-	admin := start(t, programs.Dir(t), "tenants: {create_on_write: false}\nrequire_plan: true\n", "eu", "us", "ap")
+	admin := start(t, "tenants: {create_on_write: false}\nrequire_plan: true\n", "eu", "us", "ap")
 	admin.run(4, "ca create main -T acme", "csm tenant create")
 	admin.run(0, "tenant create acme --max-certificates-per-day 10")
 	admin.run(0, "ca create main -T acme --region eu")
@@ -130,35 +129,4 @@ func TestATenantFromItsCreationToItsDeletion(t *testing.T) {
 	admin.run(0, "approval fetch -T acme "+id, "done: delete tenants/acme")
 	admin.run(4, "tenant get acme", "was deleted")
 	admin.run(0, "api POST /v1/system:verify")
-}
-
-func TestTodaysCSMWorksBeforeDuringAndAfterAnUpgrade(t *testing.T) {
-	tier.Full(t) // builds an older release
-	t.Parallel()
-	old, err := released.Second.Programs(t.Context(), "../../..")
-	must(t, err)
-	admin := start(t, old, "", "eu")
-	admin.run(0, "ca create main -T acme --region eu")
-	admin.run(0, "cluster create prod -T acme --ca main")
-	admin.run(0, "ca create main -T only-a-ca --region eu")
-	admin.run(0, "tenant get acme", "active")
-	admin.run(5, "tenant list", "earlier release")
-	admin.run(3, "cluster freeze prod -T acme --reason test --yes", "needs the hash of its plan")
-	admin.run(0, "cluster list -T acme", "active")
-	admin.byPlan(0, "cluster freeze prod -T acme --reason test", "frozen")
-	admin.run(3, "cluster unfreeze prod -T acme --reason test", "--yes")
-	admin.run(0, "cluster unfreeze prod -T acme --reason test --yes")
-	admin.byPlan(0, "ca rekey main/eu-1 -T acme --reason test")
-
-	c := admin.plane.Controllers[0]
-	must(t, c.Stop(t.Context()))
-	c.Use(programs.Dir(t))
-	must(t, c.Start())
-	must(t, admin.plane.Ready(t.Context()))
-	admin.run(0, "ca create main -T late --region eu", "was created")
-	admin.run(0, "tenant list", "acme", "default", "late", "only-a-ca")
-	admin.run(5, "tenant create next", "finalize")
-	admin.byPlan(0, "system finalize-upgrade --reason stays --wait")
-	admin.run(0, "tenant list", "acme", "default", "late", "only-a-ca")
-	admin.byPlan(0, "tenant suspend only-a-ca --reason test", "suspended")
 }

@@ -28,7 +28,6 @@ func Main(controller *cobra.Command) {
 		"environment.txt":   func() ([]contract.Block, error) { return environment(source) },
 		"rest.txt":          rest,
 		"protocol.txt":      func() ([]contract.Block, error) { return protocol(), nil },
-		"go.txt":            func() ([]contract.Block, error) { return packages(source) },
 		"stored.txt":        func() ([]contract.Block, error) { return stored(source) },
 	} {
 		blocks, err := describe()

@@ -15,11 +15,9 @@ import (
 	"github.com/cassandra-security-manager/csm/test/checks/contract"
 )
 
-// stored finds the texts that commands write into the replicated state. The block "stored" has all texts of functions that
-// change the state, and the refusals of the functions that these call. The block contract.StoredOnceFinalized leaves out
-// the refusals, whose wording is no longer replicated once the audit events are in force.
+// stored finds the texts that commands write into the replicated state. It leaves out refusals, whose wording is not replicated.
 func stored(source string) ([]contract.Block, error) {
-	all := functions{}
+	found := map[string]bool{}
 	err := filepath.WalkDir(filepath.Join(source, "controller"), func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
 			return err
@@ -28,29 +26,15 @@ func stored(source string) ([]contract.Block, error) {
 		if err != nil {
 			return err
 		}
+
 		for _, d := range file.Decls {
-			if f, ok := d.(*ast.FuncDecl); ok && f.Body != nil {
-				k := called{file.Name.Name, f.Name.Name}
-				all[k] = append(all[k], f)
+			if f, ok := d.(*ast.FuncDecl); ok && f.Body != nil && applies(f) {
+				textsExceptRefusals(f.Body, found)
 			}
 		}
 		return nil
 	})
-	found, seen, kept := map[string]bool{}, map[called]bool{}, map[string]bool{}
-	for k, fs := range all {
-		for _, f := range fs {
-			if applies(f) {
-				texts(f.Body, found)
-				all.refusals(k, found, seen)
-				textsExceptRefusals(f.Body, kept)
-			}
-		}
-	}
-	blocks := []contract.Block{textBlock("stored", found)}
-	if all[called{"state", "AppendEvents"}] != nil {
-		blocks = append(blocks, textBlock(contract.StoredOnceFinalized, kept))
-	}
-	return blocks, err
+	return []contract.Block{textBlock("stored", found)}, err
 }
 
 func textBlock(name string, texts map[string]bool) contract.Block {
@@ -87,38 +71,6 @@ func textsExceptRefusals(body ast.Node, found map[string]bool) {
 // wordsRefusal reports whether the arguments of a function are the message or the remedy of a fault.
 func wordsRefusal(s *ast.SelectorExpr) bool {
 	return slices.Contains([]string{"New", "Do", "NotUpgraded"}, s.Sel.Name)
-}
-
-// called is a function or method as a call names it: by its package and its own name.
-type called struct{ pkg, name string }
-
-type functions map[called][]*ast.FuncDecl
-
-// refusals finds those of a function and of all that it calls.
-func (all functions) refusals(k called, found map[string]bool, seen map[called]bool) {
-	if seen[k] {
-		return
-	}
-	seen[k] = true
-	for _, f := range all[k] {
-		ast.Inspect(f.Body, func(n ast.Node) bool {
-			switch n := n.(type) {
-			case *ast.Ident:
-				all.refusals(called{k.pkg, n.Name}, found, seen)
-			case *ast.SelectorExpr:
-				if x, ok := n.X.(*ast.Ident); ok {
-					all.refusals(called{x.Name, n.Sel.Name}, found, seen)
-				}
-			case *ast.CallExpr:
-				if s, ok := n.Fun.(*ast.SelectorExpr); ok && wordsRefusal(s) {
-					for _, a := range n.Args {
-						texts(a, found)
-					}
-				}
-			}
-			return true
-		})
-	}
 }
 
 // applies reports whether a function gets the state to change: a parameter or receiver of the type *state.Apply.

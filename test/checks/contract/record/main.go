@@ -45,10 +45,6 @@ func record(commit string) error {
 	if err != nil {
 		return err
 	}
-	// The refusals that an upgrade from an older release needs are in the contract of that release.
-	if i := strings.Index(texts["stored.txt"], "\n"+contract.StoredOnceFinalized+"\n"); i >= 0 {
-		texts["stored.txt"] = texts["stored.txt"][i+1:]
-	}
 	dir := filepath.Join(tool, "test/checks/contract/releases", name)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -27,6 +27,9 @@ var halfDoneScript string
 //go:embed racks.sh
 var racksScript string
 
+//go:embed tools.sh
+var toolsScript string
+
 // An addition is the fixture of a release that holds only the kinds of data that are new in it.
 type addition struct {
 	script string
@@ -64,6 +67,11 @@ var additions = map[released.Release]addition{
 	released.Seventh: {script: racksScript, nodes: 6, racks: 3, history: []string{
 		"/v1/system/users",
 		"/v1/tenants/default/authorities/corp/signer",
+	}},
+	released.Eighth: {script: toolsScript, nodes: 1, env: true, history: []string{
+		"/v1/tenants/default/applications",
+		"/v1/tenants/default/certificates?pageSize=500",
+		"/v1/tenants/default/clusters/shop/migrations",
 	}},
 }
 
