@@ -43,7 +43,7 @@ func connect(t *testing.T, s manual.Shell) {
 			if out, code := try(t, s, d, name, without, "files"); code == 0 {
 				t.Errorf("the port took a client without a certificate: %s", out)
 			}
-			if out, code := try(t, s, d, name, snippet, "others"); (code == 0) != d.unverified || code != 0 && !distrusts.MatchString(out) {
+			if out, code := try(t, s, d, name, snippet, "others"); code == 0 || !distrusts.MatchString(out) {
 				t.Errorf("a server of another root: exit code %d: %s", code, out)
 			}
 		})
@@ -61,6 +61,10 @@ var asJKS = strings.NewReplacer("--format pkcs12", "--format jks", "--format tru
 func files(t *testing.T, s manual.Shell, section manual.Page) {
 	t.Helper()
 	s.Run(t, "mkdir files; echo "+password+" > files/store.pass; csm ca create other")
+	verifier, err := filepath.Abs("../../../controller/apps/bundle/bundlefile/settings/python/sitecustomize.py")
+	must(t, err)
+	s.Run(t, "cp "+verifier+" files")
+
 	anchors := ""
 	for _, b := range section.Blocks("sh") {
 		s.Follow(t, manual.Block{Text: "cd files\n" + b.Text})
@@ -82,7 +86,7 @@ func files(t *testing.T, s manual.Shell, section manual.Page) {
 func try(t *testing.T, s manual.Shell, d driver, name, snippet, folder string) (out string, code int) {
 	t.Helper()
 	dir, value := t.TempDir(), fmt.Sprint("value-", time.Now().UnixNano())
-	s.Run(t, "cp "+folder+"/* "+dir)
+	s.Run(t, "cp -r "+folder+"/* "+dir)
 	out, code = s.Try(t, fmt.Sprintf("cd %s; %s '%s' %s", dir, d.program(t, dir, snippet), name, value))
 	if code == 0 && !strings.Contains(out, value) {
 		t.Errorf("the row was not read: %s", out)

@@ -30,19 +30,17 @@ type driver struct {
 	// program writes the snippet into a folder, and gives the command that writes a row with it and reads it. Behind
 	// the command come the name of the client and the value of the row.
 	program func(t *testing.T, dir, snippet string) (command string)
-	// unverified says that it accepts any server, which the page says too.
-	unverified bool
 }
 
 var drivers = map[string]driver{
-	"Go":     {"go", regexp.MustCompile(`CertPath: .*?, KeyPath: "[^"]*"`), ofGo, false},
-	"Python": {"python", regexp.MustCompile(`(?m)^context.load_cert_chain.*$`), ofPython, false},
-	"Node":   {"js", regexp.MustCompile(`(?m)^ *cert: .*$`), ofNode, false},
-	"cqlsh":  {"ini", regexp.MustCompile(`(?m)^user(cert|key) .*\n`), ofCqlsh, true}, // its driver sets options of SSLContext, not verify_mode
-	"Java":   {"hocon", regexp.MustCompile(`(?m)^ *keystore-.*$`), ofJava, false},
+	"Go":     {"go", regexp.MustCompile(`CertPath: .*?, KeyPath: "[^"]*"`), ofGo},
+	"Python": {"python", regexp.MustCompile(`(?m)^context.load_cert_chain.*$`), ofPython},
+	"Node":   {"js", regexp.MustCompile(`(?m)^ *cert: .*$`), ofNode},
+	"cqlsh":  {"ini", regexp.MustCompile(`(?m)^user(cert|key) .*\n`), ofCqlsh},
+	"Java":   {"hocon", regexp.MustCompile(`(?m)^ *keystore-.*$`), ofJava},
 	"Java with JKS": {"hocon", nil, func(t *testing.T, dir, snippet string) string {
 		return ofJava(t, dir, asJKS.Replace(snippet))
-	}, false},
+	}},
 }
 
 func write(t *testing.T, dir, name, text string) string {

@@ -51,11 +51,13 @@ func TestRunPointsEachToolAtItsSettingsFromAnotherFolder(t *testing.T) {
 	write(t, filepath.Join(home, "own"), "the caller's")
 	write(t, filepath.Join(home, "conf/spark-defaults.conf"), "spark.master yarn")
 	write(t, filepath.Join(home, "conf/application.conf"), "dsbulk.schema.keyspace = shop")
-	write(t, filepath.Join(home, ".cassandra/cqlshrc"), "[ssl]\ncertfile = old\n[authentication]\nkeyspace = shop\n[ui]\ncolor = off")
+	write(t, filepath.Join(home, ".cassandra/cqlshrc"),
+		"[ssl]\ncertfile = old\n[authentication]\nkeyspace = shop\n[auth_provider]\nmodule = own\nusername = own\n[ui]\ncolor = off")
 
 	for _, c := range []struct{ command, want []string }{
 		{[]string{"cqlsh", "-f", "a b"}, []string{"<-f><a b>", "certfile = DIR/ca.crt", "credentials = DIR/credentials"}},
 		{[]string{"cqlsh"}, []string{"[ui]\ncolor = off\n", "certfile = DIR/ca.crt\n[authentication]\n"}},
+		{[]string{"cqlsh"}, []string{"[auth_provider]\npath = DIR/python/sitecustomize.py\nclassname = importfile\nmodule = pydoc\n[ui]"}},
 		{[]string{"dsbulk", "unload"}, []string{"dsbulk.schema.keyspace = shop\n", "datastax-java-driver"}},
 		{[]string{"spark-sql", "--properties-file=own", "-v"}, []string{"<-v><>", "the caller's\n", "enabledAlgorithms"}},
 		{[]string{"dsbulk", "load", "-f", "own", "-k", ""}, []string{"<load><-k><><-f>", "the caller's\n", "datastax-java-driver"}},

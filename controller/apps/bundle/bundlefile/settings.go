@@ -28,9 +28,9 @@ var quoting = template.FuncMap{
 func (c Contents) settings(storePassword string) (map[string][]byte, error) {
 	values := struct {
 		Contents
-		StorePassword string
-		ContactPoints []string
-	}{Contents: c, StorePassword: storePassword}
+		StorePassword, VerifierSection string
+		ContactPoints                  []string
+	}{Contents: c, StorePassword: storePassword, VerifierSection: verifierSection}
 	for _, n := range c.Nodes {
 		values.ContactPoints = append(values.ContactPoints, n.String())
 	}

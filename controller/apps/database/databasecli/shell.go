@@ -97,16 +97,17 @@ func runCqlsh(s *cli.Session, program string, args []string, archive []byte, sig
 		return fault.Wrap(err, fault.Invalid, "not-written", "cannot create a temporary folder").Do("set TMPDIR")
 	}
 	defer os.RemoveAll(dir)
-	config, err := bundlefile.WriteForCqlsh(archive, dir)
+	files, err := bundlefile.WriteForCqlsh(archive, dir)
 	if err != nil {
 		return err
 	}
-	c := exec.Command(program, append([]string{"--cqlshrc", config}, args...)...)
+	c := exec.Command(program, append([]string{"--cqlshrc", files.Config}, args...)...)
 	c.Stdin, c.Stdout, c.Stderr = s.In, s.Out, s.Err
 	c.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { // these override cqlshrc
 		name, _, _ := strings.Cut(entry, "=")
 		return slices.Contains([]string{"CQLSH_HOST", "CQLSH_PORT", "SSL_CERTFILE", "SSL_VALIDATE"}, name)
 	})
+	c.Env = append(c.Env, "PYTHONPATH="+files.PythonPath)
 	if err := c.Start(); err != nil {
 		return fault.Wrap(err, fault.Invalid, "no-cqlsh", "cannot start %s", program).Do("name another with --cqlsh")
 	}

@@ -42,10 +42,12 @@ edit() {
   echo "$1 now uses $CSM_BUNDLE; the original is $1.before-csm"
 }
 
-# merge_cqlshrc is merge for a format that allows each section only once. The lines of the bundle replace those with the same keys.
+# merge_cqlshrc is merge for a format that allows each section only once. The lines of the bundle replace those with the same keys,
+# and its auth provider replaces all of the other.
 merge_cqlshrc() {
   merge cqlshrc
   merged=$(awk '
+    /^\[auth_provider\]/ && $1 in keys { for (k in lines) if (index(k, $1 SUBSEP) == 1) delete lines[k]; keys[$1] = "" }
     /^\[/ { section = $1; if (!(section in keys)) { order[++count] = section; keys[section] = "" }; next }
     /^[ \t]+[^ \t]/ { lines[last] = lines[last] "\n" $0; next }
     /^[^#; \t]/ {
@@ -100,7 +102,10 @@ case ${tool##*/} in
   edit "$1"
   ;;
 cqlsh)
+  case $CSM_BUNDLE in *:*) fail 'the path of this folder has a colon, which PYTHONPATH cannot hold; move the folder' ;; esac
   merge_cqlshrc
+  unset SSL_CERTFILE # it would replace the bundle's CAs
+  export PYTHONPATH="$CSM_BUNDLE/python${PYTHONPATH:+:$PYTHONPATH}"
   exec "$tool" --cqlshrc "$settings" "$@"
   ;;
 dsbulk)

@@ -52,19 +52,8 @@ cluster.SslOpts = &gocql.SslOptions{
     cert: fs.readFileSync('certificate.pem'),
     key: fs.readFileSync('key.pem'),
     ca: fs.readFileSync('ca.pem'),
+    rejectUnauthorized: true,
   },
 })`,
-  },
-  cqlsh: {
-    label: 'cqlsh',
-    place: '~/.cassandra/cqlshrc',
-    configuration: () => `[connection]
-ssl = true
-
-[ssl]
-validate = true
-certfile = ca.pem
-usercert = certificate.pem
-userkey = key.pem`,
   },
 } satisfies Record<string, Driver>
