@@ -103,7 +103,9 @@ func TestWhatEachClientReads(t *testing.T) {
 		{"config.json", `"password": "secret"`, true, false},
 		{"cqlshrc", "hostname = 2001:db8::1\nport = 9042\nssl = true", true, true},
 		{"cqlshrc", "validate = true", true, true},
-		{"cqlshrc", `keyspace = "Shop"`, true, false},
+		{"cqlshrc", "keyspace = Shop\n", true, false}, // the driver adds the quotes
+		{"spark.properties", "connection.host=n2.example:9142\n", true, true},
+		{"spark.properties", "profile.path", false, false},
 		{"credentials", "username = bundle_orders\npassword = secret", true, false},
 		{"application.conf", `contact-points = ["[2001:db8::1]:9042","n2.example:9142"]`, true, true},
 		{"application.conf", `session-keyspace = "\"Shop\""`, true, false},

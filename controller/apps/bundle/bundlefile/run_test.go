@@ -81,6 +81,27 @@ func TestRunPointsEachToolAtItsSettingsFromAnotherFolder(t *testing.T) {
 	}
 }
 
+func TestSparkGetsIPv6AddressesThroughTheDriversFile(t *testing.T) {
+	c, _ := contents()
+	c.Nodes = []Address{{"2001:db8::1", "9042"}}
+	bundle, home := t.TempDir(), t.TempDir()
+	for file, data := range filesOf(must(Encode(c))) {
+		write(t, filepath.Join(bundle, file), string(data))
+	}
+	write(t, filepath.Join(home, "spark-submit"), reporter)
+
+	got := must(launch(bundle, home, filepath.Join(home, "spark-submit")))
+
+	for _, want := range []string{"profile.path=file:" + bundle + "/application.conf\n", "executorEnv.CSM_BUNDLE=" + bundle + "/\n"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got %s, want %q in it", got, want)
+		}
+	}
+	if strings.Contains(got, "connection.host") {
+		t.Errorf("got %s, want no host", got)
+	}
+}
+
 func TestRunRefusesAFolderThatSettingsCannotName(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{`a"b`, `a\b`, "a$b", "a%b", "a|b", "a&b", "a,b", "a\nb"} {

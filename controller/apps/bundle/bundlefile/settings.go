@@ -29,10 +29,13 @@ func (c Contents) settings(storePassword string) (map[string][]byte, error) {
 	values := struct {
 		Contents
 		StorePassword, VerifierSection string
-		ContactPoints                  []string
+		ContactPoints, SparkHosts      []string
 	}{Contents: c, StorePassword: storePassword, VerifierSection: verifierSection}
 	for _, n := range c.Nodes {
 		values.ContactPoints = append(values.ContactPoints, n.String())
+		if !strings.Contains(n.Host, ":") { // Spark's connector 3 fails on a host with more than one colon
+			values.SparkHosts = append(values.SparkHosts, n.String())
+		}
 	}
 
 	files := map[string][]byte{}

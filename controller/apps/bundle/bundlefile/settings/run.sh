@@ -11,8 +11,8 @@ case $CSM_BUNDLE in
 *[\\\"\$%\&\|,[:cntrl:]]*) fail 'the path of this folder has one of \ " $ % & | , which settings cannot hold; move the folder' ;;
 esac
 
-# locate FILE prints settings with full paths. A path is a value that starts with ./
-locate() { sed "s|^\([^=:]*[=:] *\"\{0,1\}\)\./|\1$CSM_BUNDLE/|" "$CSM_BUNDLE/$1"; }
+# locate FILE prints settings with full paths. A path is a value that starts with ./ or file:./
+locate() { sed "s|^\([^=:]*[=:] *\"\{0,1\}\(file:\)\{0,1\}\)\./|\1$CSM_BUNDLE/|" "$CSM_BUNDLE/$1"; }
 
 # merge FILE sets $settings to a private file with the tool's own settings from $own, and then those of FILE.
 # On Linux, that file has no name and ends with the tool.
