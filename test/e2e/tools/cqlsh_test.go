@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -80,7 +81,7 @@ func checkCqlsh(t *testing.T, bin string, commands ...string) {
 	}
 }
 
-// countRequests starts a TLS server that counts the connections on which a client has sent something, and closes them.
+// countRequests starts a TLS server that counts the requests of its clients.
 func countRequests(t *testing.T, identity tls.Certificate) (port string, requests *atomic.Int32) {
 	listener, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{identity}})
 	if err != nil {
@@ -95,13 +96,25 @@ func countRequests(t *testing.T, identity tls.Certificate) (port string, request
 			if err != nil {
 				return
 			}
-			if n, _ := conn.Read(make([]byte, 1)); n > 0 {
-				requests.Add(1)
-			}
-			_ = conn.Close()
+			go refuseRequests(conn, requests)
 		}
 	}()
 	return fmt.Sprint(listener.Addr().(*net.TCPAddr).Port), requests
+}
+
+// refuseRequests answers the first frame with a server error. cqlsh would wait out its timeout if the server only closed.
+func refuseRequests(conn net.Conn, requests *atomic.Int32) {
+	defer conn.Close()
+
+	header := make([]byte, 9)
+	if _, err := io.ReadFull(conn, header); err != nil {
+		return
+	}
+	requests.Add(1)
+
+	const isResponse, opcodeError = 0x80, 0
+	_, _ = conn.Write([]byte{isResponse | 4, 0, header[2], header[3], opcodeError, 0, 0, 0, 8, 0, 0, 0, 0, 0, 2, 'n', 'o'})
+	_, _ = io.Copy(io.Discard, conn)
 }
 
 // unpackBundle returns a shell whose folder has the bundle in the folder "bundle".
