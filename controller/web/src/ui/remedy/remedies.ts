@@ -66,19 +66,37 @@ const rules: [command: string, label: string, operation: Operation, scope: Scope
 /** A condition has its command as a value. Other advice, such as that of compliance, is a text that may contain one. */
 export type Advice = Schemas['RemedyCommand'] | string
 
+const resourceId = /^[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?$/
+
+/** The resource that a command's arguments name. It reads whole words, so it never takes a part of an ID for another ID. */
+function targetOf(args: string, scope: Scope): { tenant?: string; cluster?: string; node?: string } {
+  const words = args.split(' ').map((word) => word.replace(/[.,:)]+$/, ''))
+  const flag = (name: string) => words.find((word, i) => words[i - 1] === name && resourceId.test(word))
+  const firstFlag = words.findIndex((word) => word.startsWith('-'))
+  // A verb may come before the name.
+  const path = words.slice(1, firstFlag < 0 ? 3 : Math.min(firstFlag, 3)).find((word) => word.includes('/')) ?? ''
+  const parts = path.split('/')
+  const named = { tenant: flag('-T'), cluster: flag('-c') }
+  if (!parts.every((part) => resourceId.test(part))) return named
+  if (parts[0] === 'tenants' && parts.length > 2) {
+    const id = (collection: string) => lastId(ancestor(path, collection)) || undefined
+    return { tenant: id('tenants'), cluster: id('clusters') ?? id('trustDomains') ?? named.cluster, node: id('nodes') }
+  }
+  if (parts.length !== 2) return named
+  return { ...named, cluster: parts[0], node: scope === 'node' ? parts[1] : undefined }
+}
+
 /** The button for a csm command. What the command names comes before the problem's resource. */
 export function remedyOf(advice: Advice, resource: string, currentTenant: string): Remedy | undefined {
   const given: Schemas['RemedyCommand'] = typeof advice === 'string' ? { line: advice } : advice
-  const tenant = given.tenant ? `tenants/${given.tenant}` : ancestor(resource, 'tenants') || currentTenant
   for (const [command, label, operation, scope, below] of rules) {
     const args = new RegExp(`\\bcsm ${command}(?![\\w-])(?<args>[^\`#;\\n]*)`).exec(given.line)?.groups?.args
     if (args === undefined) continue
-    const [, clusterOfNode, nodeId] = /^(?: [a-z-]+)? ([a-z0-9-]+)\/([a-z0-9][\w.-]*)/.exec(args) ?? []
+    const target = targetOf(args, scope)
+    const tenantId = target.tenant ?? given.tenant
+    const tenant = tenantId ? `tenants/${tenantId}` : ancestor(resource, 'tenants') || currentTenant
     const clusterId =
-      / -c ([a-z0-9-]+)/.exec(args)?.[1] ??
-      clusterOfNode ??
-      given.cluster ??
-      lastId(ancestor(resource, 'clusters') || ancestor(resource, 'trustDomains'))
+      target.cluster ?? given.cluster ?? lastId(ancestor(resource, 'clusters') || ancestor(resource, 'trustDomains'))
     const cluster = clusterId && `${tenant}/clusters/${clusterId}`
     const name = {
       system: '',
@@ -86,7 +104,7 @@ export function remedyOf(advice: Advice, resource: string, currentTenant: string
       cluster,
       bundle: ancestor(resource, 'bundles'),
       domain: clusterId && `${tenant}/trustDomains/${clusterId}`,
-      node: nodeId ? `${cluster}/nodes/${nodeId}` : ancestor(resource, 'nodes'),
+      node: target.node ? `${cluster}/nodes/${target.node}` : ancestor(resource, 'nodes'),
       authority: resource.startsWith('tenants/') ? ancestor(resource, 'authorities') : '',
     }[scope]
     if (name || scope === 'system')
