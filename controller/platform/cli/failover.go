@@ -22,6 +22,9 @@ func (c *client) send(ctx context.Context, q call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkNoPrivateKey(payload); err != nil {
+		return nil, err
+	}
 	if q.Header == nil {
 		q.Header = http.Header{}
 	}

@@ -1,5 +1,6 @@
 import { noteAge } from './age'
 import type { BodyOf, ChangePlan, IfBodyRequired, Operation, OperationId, QueryOf, ResultOf } from './operation'
+import { encodeBody } from './privateKeys'
 import { type Problem, problemOf, unreachable } from './problem'
 import { noteRestored } from './restored'
 
@@ -105,13 +106,14 @@ async function fetchOnce(
   options: Omit<CallOptions<OperationId>, 'body'> & { body?: unknown },
   timeout = usualTimeout,
 ) {
-  const { body, headers, signal } = options
+  const { headers, signal } = options
+  const body = encodeBody(options.body)
   const deadline = AbortSignal.timeout(timeout)
   try {
     return await fetch(url, {
       method,
       headers: { 'Content-Type': 'application/json', 'CSM-CSRF': '1', ...headers },
-      body: body === undefined ? undefined : JSON.stringify(body),
+      body,
       signal: signal ? AbortSignal.any([signal, deadline]) : deadline,
     })
   } catch (error) {

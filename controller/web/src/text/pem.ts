@@ -11,6 +11,13 @@ export function onlyCertificates(text: string | undefined): string {
     .join('')
 }
 
+/** The signing requests in a text. keytool and certreq write NEW before the label. */
+export function onlyRequests(text: string | undefined): string {
+  const blocks = text?.match(/-----BEGIN ((?:NEW )?CERTIFICATE REQUEST)-----[^-]+-----END \1-----/g)
+  if (!blocks) throw new Error('the text has no signing request; paste it from its BEGIN line to its END line')
+  return `${blocks.join('\n')}\n`
+}
+
 /** The certificates and PKCS#7 bundles of a file, as PEM. DER is recognised by its first elements, so no key is sent. */
 export function publicParts(file: Uint8Array): string {
   const header = (at: number) => {

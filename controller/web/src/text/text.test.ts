@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { csmCommand, shellQuote } from './command'
 import { day, label, relativeTime } from './format'
 import { ancestor, commonName, isWithin, shortName } from './names'
-import { publicParts } from './pem'
+import { onlyRequests, publicParts } from './pem'
 
 test.each(["it's", '$HOME', '`date`', 'a b\nc', '<b>', '', '*', '~', 'a;b'])('a shell reads %j as text', (word) => {
   expect(execFileSync('sh', ['-c', `printf %s ${shellQuote(word)}`]).toString()).toBe(word)
@@ -59,4 +59,10 @@ test('publicParts sends certificates and PKCS#7, and never a key', () => {
 
   const block = (kind: string) => `-----BEGIN ${kind}-----\nAAAA\n-----END ${kind}-----\n`
   expect(publicParts(new TextEncoder().encode(block('PRIVATE KEY') + block('CERTIFICATE')))).toBe(block('CERTIFICATE'))
+})
+
+test.each(['CERTIFICATE REQUEST', 'NEW CERTIFICATE REQUEST'])('a key that is pasted with a %s is left out', (label) => {
+  const block = (kind: string) => `-----BEGIN ${kind}-----\nAAAA\n-----END ${kind}-----\n`
+  expect(onlyRequests(block('PRIVATE KEY') + block(label) + block('EC PRIVATE KEY'))).toBe(block(label))
+  expect(() => onlyRequests(block('PRIVATE KEY'))).toThrow('no signing request')
 })

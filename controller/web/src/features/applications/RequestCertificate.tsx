@@ -7,6 +7,7 @@ import type { Certificate } from '@/features/certificates/describe'
 import { useHolds } from '@/session/permissions'
 import { someOf, splitList } from '@/text/format'
 import { ancestor, lastId } from '@/text/names'
+import { onlyRequests } from '@/text/pem'
 import { Action, optionalReasonField } from '@/ui/Action'
 import { announce } from '@/ui/Announcements'
 import type { Values } from '@/ui/Fields'
@@ -39,7 +40,7 @@ export function RequestCertificate({ application, renews }: Props) {
     uris: application.uris,
     validity: validity || undefined,
     renews: renews?.name,
-    ...(key === 'csr' ? { csr } : { serverKey: key as 'P-384' | 'RSA-4096' }),
+    ...(key === 'csr' ? { csr: onlyRequests(csr) } : { serverKey: key as 'P-384' | 'RSA-4096' }),
   })
   return (
     <Action
