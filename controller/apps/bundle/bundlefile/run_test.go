@@ -51,11 +51,13 @@ func TestRunPointsEachToolAtItsSettingsFromAnotherFolder(t *testing.T) {
 	write(t, filepath.Join(home, "own"), "the caller's")
 	write(t, filepath.Join(home, "conf/spark-defaults.conf"), "spark.master yarn")
 	write(t, filepath.Join(home, "conf/application.conf"), "dsbulk.schema.keyspace = shop")
-	write(t, filepath.Join(home, ".cassandra/cqlshrc"), "[ssl]\ncertfile = old\n[authentication]\nkeyspace = shop\n[ui]\ncolor = off")
+	write(t, filepath.Join(home, ".cassandra/cqlshrc"),
+		"[ssl]\ncertfile = old\n[authentication]\nkeyspace = shop\n[auth_provider]\nmodule = own\nusername = own\n[ui]\ncolor = off")
 
 	for _, c := range []struct{ command, want []string }{
 		{[]string{"cqlsh", "-f", "a b"}, []string{"<-f><a b>", "certfile = DIR/ca.crt", "credentials = DIR/credentials"}},
 		{[]string{"cqlsh"}, []string{"[ui]\ncolor = off\n", "certfile = DIR/ca.crt\n[authentication]\n"}},
+		{[]string{"cqlsh"}, []string{"[auth_provider]\npath = DIR/python/sitecustomize.py\nclassname = importfile\nmodule = pydoc\n[ui]"}},
 		{[]string{"dsbulk", "unload"}, []string{"dsbulk.schema.keyspace = shop\n", "datastax-java-driver"}},
 		{[]string{"spark-sql", "--properties-file=own", "-v"}, []string{"<-v><>", "the caller's\n", "enabledAlgorithms"}},
 		{[]string{"dsbulk", "load", "-f", "own", "-k", ""}, []string{"<load><-k><><-f>", "the caller's\n", "datastax-java-driver"}},
@@ -76,6 +78,27 @@ func TestRunPointsEachToolAtItsSettingsFromAnotherFolder(t *testing.T) {
 				t.Errorf("%s: got %s, want %q in it", c.command[0], got, want)
 			}
 		}
+	}
+}
+
+func TestSparkGetsIPv6AddressesThroughTheDriversFile(t *testing.T) {
+	c, _ := contents()
+	c.Nodes = []Address{{"2001:db8::1", "9042"}}
+	bundle, home := t.TempDir(), t.TempDir()
+	for file, data := range filesOf(must(Encode(c))) {
+		write(t, filepath.Join(bundle, file), string(data))
+	}
+	write(t, filepath.Join(home, "spark-submit"), reporter)
+
+	got := must(launch(bundle, home, filepath.Join(home, "spark-submit")))
+
+	for _, want := range []string{"profile.path=file:" + bundle + "/application.conf\n", "executorEnv.CSM_BUNDLE=" + bundle + "/\n"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got %s, want %q in it", got, want)
+		}
+	}
+	if strings.Contains(got, "connection.host") {
+		t.Errorf("got %s, want no host", got)
 	}
 }
 
