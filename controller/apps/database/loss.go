@@ -65,5 +65,8 @@ func (s *Service) Losses(ctx context.Context, cluster, role string, edit func(*r
 	want := changed.desired
 	edit(&want.Spec)
 	want.Check(&config.Problems{}, "role") // for the normal form; the request itself reports problems
+	if actual.HasSuperuser {
+		want.Narrowed = actual.NarrowedKeyspaces(changed.Spec, want.Spec)
+	}
 	return describeLosses(roles.Diff(actual, []roles.Role{want}, nil).Losses(), recorded), nil
 }

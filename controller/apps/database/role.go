@@ -109,7 +109,9 @@ func scanRole(row state.Scanner) (r Role, err error) {
 	if err := json.Unmarshal([]byte(r.spec), &r.desired); err != nil {
 		return r, err
 	}
-	r.Spec = r.desired.Spec
+	if r.Spec = r.desired.Spec; r.State != Pending { // the change is made, and what the role creates from now on is no drift
+		r.desired.Narrowed = nil
+	}
 	return r, json.Unmarshal([]byte(r.progress), &r.Progress)
 }
 

@@ -98,7 +98,8 @@ func (s *Service) checkLogin(ctx context.Context, cluster string, l Login) (role
 }
 
 // checkRole returns a role in its normal form, with the password that it has, if the ring would accept it.
-func (s *Service) checkRole(ctx context.Context, cluster string, spec roles.Spec, declaresFunctions bool) (roles.Role, error) {
+// before is zero for a new role.
+func (s *Service) checkRole(ctx context.Context, cluster string, spec roles.Spec, before roles.Role) (roles.Role, error) {
 	if err := s.checkInForce(roles.Role{Spec: spec}); err != nil { // not in checkLogin: a renewal cannot wait for an upgrade
 		return roles.Role{}, err
 	}
@@ -113,7 +114,10 @@ func (s *Service) checkRole(ctx context.Context, cluster string, spec roles.Spec
 		return want, err
 	}
 
-	want.DeclaresFunctions = declaresFunctions
+	want.DeclaresFunctions = before.DeclaresFunctions
+	if actual.HasSuperuser { // csm could revoke only a part
+		want.Narrowed = actual.NarrowedKeyspaces(before.Spec, want.Spec)
+	}
 	diff := roles.Diff(actual, []roles.Role{want}, nil)
 	if len(diff.ClosedKeyspaces) > 0 {
 		return want, fault.From(refusal(diff.Problems)).Do("run `csm db connect -c %s --keyspace '%s' -T %s`, and try again",
@@ -222,7 +226,7 @@ func SetExpiry(a *state.Apply, cluster, role string, expireMs int64) error {
 
 // Create records a role that belongs to no file.
 func (s *Service) Create(ctx context.Context, cluster string, spec roles.Spec, actor string) error {
-	want, err := s.checkRole(ctx, cluster, spec, false)
+	want, err := s.checkRole(ctx, cluster, spec, roles.Role{})
 	if err != nil {
 		return err
 	}

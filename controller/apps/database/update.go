@@ -29,7 +29,7 @@ func (s *Service) Update(ctx context.Context, name string, edit func(*roles.Spec
 		return r, err
 	}
 	edit(&r.Spec)
-	want, err := s.checkRole(ctx, resource.Parent(name), r.Spec, r.desired.DeclaresFunctions)
+	want, err := s.checkRole(ctx, resource.Parent(name), r.Spec, r.desired)
 	if err != nil {
 		return r, err
 	}

@@ -7,13 +7,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 )
 
-func TestRevokingDataLeavesFunctionsAndMBeans(t *testing.T) {
+func TestRevokingAKeyspaceTakesItsFunctionsAndLeavesMBeans(t *testing.T) {
 	grants := []api.DataGrant{
 		{Keyspace: "shop", Permissions: []string{"SELECT"}},
 		{Keyspace: "shop", Function: "*", Permissions: []string{"EXECUTE"}},
 		{Mbean: "*", Permissions: []string{"SELECT"}},
 	}
-	for keyspace, want := range map[string][]api.DataGrant{"shop": grants[1:], "": grants} {
+	for keyspace, want := range map[string][]api.DataGrant{"shop": grants[2:], "": grants} {
 		g := grantFlags{DataGrant: api.DataGrant{Keyspace: keyspace}}
 		if kept, _ := g.subtractFrom(grants); !reflect.DeepEqual(kept, want) {
 			t.Errorf("--keyspace %q keeps %v, want %v", keyspace, kept, want)

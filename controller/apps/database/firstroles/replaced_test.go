@@ -19,12 +19,12 @@ func TestReplacingTheSuperusersPasswordIsAWarning(t *testing.T) {
 	for password, want := range map[string]bool{"first": false, "changed": true} {
 		w := migration.RoleWork{Created: []string{"admin"}}
 		w.Superuser = &migration.RingLogin{Role: "admin", Password: password}
-		rows, _, err := missingRows(w, actual, nil)
+		p, err := missingRows(w, actual, nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		if got := slices.ContainsFunc(rows, func(r row) bool { return r.warning != "" }); got != want {
+		if got := slices.ContainsFunc(p.rows, func(r row) bool { return r.warning != "" }); got != want {
 			t.Errorf("%s: got a warning %t, want %t", password, got, want)
 		}
 	}

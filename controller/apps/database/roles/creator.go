@@ -37,6 +37,46 @@ func (p *planner) revokeFromCreators(declared map[string]map[string][]string) {
 	}
 }
 
+// NarrowedKeyspaces returns the keyspaces on which a declaration has fewer permissions than the one before it.
+func (r *Ring) NarrowedKeyspaces(before, after Spec) (keyspaces []string) {
+	had, has := r.Declared(before), r.Declared(after)
+	for _, g := range before.Grants {
+		isKeyspace := g.Keyspace != wildcard && g.resource() == DataResource(g.Keyspace, "")
+		if isKeyspace && len(without(had[g.resource()], has[g.resource()])) > 0 {
+			keyspaces = append(keyspaces, g.Keyspace)
+		}
+	}
+	return keyspaces
+}
+
+func (r Role) narrows(resource string) bool {
+	g, isNamed := grantOn(resource)
+	return isNamed && slices.Contains(r.Narrowed, g.Keyspace)
+}
+
+// revokeFromMembers takes a creator's permissions in the narrowed keyspaces of a role from CSM's logins that have only that role.
+func (p *planner) revokeFromMembers(want []Role, declared map[string]map[string][]string) {
+	for _, r := range want {
+		if len(r.Narrowed) == 0 {
+			continue
+		}
+
+		for _, login := range slices.Sorted(maps.Keys(p.Roles)) {
+			if declared[login] != nil || !slices.Equal(p.Roles[login].MemberOf, []string{r.Name}) || !p.before.Owns(login) {
+				continue
+			}
+			for _, resource := range slices.Sorted(maps.Keys(p.Permissions[login])) {
+				held := sorted(p.Permissions[login][resource])
+				if r.narrows(resource) && p.createdItself(login, resource) && p.mayPass(held, resource) {
+					p.take(r.Name, "REVOKE "+permissionsOn(held, resource)+" FROM "+Quote(login), map[string][]string{resource: held})
+					p.chooseSender(held, resource)
+					p.setPermissions(login, resource, nil)
+				}
+			}
+		}
+	}
+}
+
 func takesCreate(s RoleStatement) bool {
 	for _, permissions := range s.takes {
 		if slices.Contains(permissions, "CREATE") {

@@ -95,6 +95,7 @@ func Diff(ring *Ring, want []Role, drop []string) Plan {
 	p.regroup(want, drop, deferred)
 	p.revokePermissions(want, declared)
 	p.revokeFromCreators(declared)
+	p.revokeFromMembers(want, declared)
 	for _, r := range want {
 		p.dropIdentities(r.Name, r.Identities, Takes)
 		p.disable(r)

@@ -35,9 +35,17 @@ func (r *Ring) Export() (specs []Spec, omitted []RoleProblem, err error) {
 	return specs, omitted, nil
 }
 
-// SpecOf returns the declaration that a role of the ring meets.
+// SpecOf returns the declaration that a role of the ring meets. Unlike Export, it lists the keyspaces that the role has created.
 func (r *Ring) SpecOf(name string) (Spec, error) {
 	s, err := r.specOf(name, r.IdentitiesByRole()[name])
+	for _, keyspace := range r.ApplicationKeyspaces() {
+		for _, g := range []DataGrant{{Keyspace: keyspace}, {Keyspace: keyspace, Function: wildcard}} {
+			if g.Permissions = r.Permissions[name][g.resource()]; r.createdItself(name, g.resource()) {
+				s.Grants = append(s.Grants, g)
+			}
+		}
+	}
+
 	s.Check(&config.Problems{}, "role") // for the normal form; a request that declares it reports problems
 	return s, err
 }

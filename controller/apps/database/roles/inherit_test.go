@@ -35,10 +35,12 @@ func TestWhatALoginCreatedGoesToItsApplicationAndNeverToASharedRole(t *testing.T
 		}
 	}
 	const grant = `GRANT ALTER, AUTHORIZE, CREATE, DROP, MODIFY, SELECT ON KEYSPACE "k" TO `
-	check("events", Handover{grant + "'events'", true})
-	check("another", Handover{grant + "'v2'", true})
+	check("events", Handover{grant + "'events'", true, false})
+	check("another", Handover{grant + "'v2'", true, false})
 	r.Permissions["csm"]["data"] = []string{"AUTHORIZE", "SELECT"}
-	check("events", Handover{grant + "'events'", false})
+	check("events", Handover{grant + "'events'", false, false})
+	r.HasSuperuser = true
+	check("events", Handover{grant + "'events'", true, true})
 	r.Permissions["events"]["data/k"] = whole
 	check("events")
 }

@@ -93,7 +93,8 @@ func (p *planner) revoke(r Role, extra []string, resource string) {
 	isManaged := isData(resource) || p.managerMayPass(extra, resource) || r.DeclaresFunctions && p.superuserMayPass(resource)
 
 	switch _, named := grantOn(resource); {
-	case len(extra) == 0 || p.createdItself(role, resource):
+	case len(extra) == 0:
+	case p.createdItself(role, resource) && !r.narrows(resource):
 	case !named || !isManaged:
 		p.Unmanaged = append(p.Unmanaged, RoleProblem{role, "keeps " + permissionsOn(extra, resource) + ", which CSM does not manage"})
 	case p.permittedToPass(role, extra, resource):

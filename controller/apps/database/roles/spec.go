@@ -52,6 +52,9 @@ type Role struct {
 	Adopted bool `json:"adopted,omitempty"`
 	// DeclaresFunctions is set if the declaration began with all that the role had, so that no grant on functions is an older one by hand.
 	DeclaresFunctions bool `json:"declaresFunctions,omitempty"`
+	// Narrowed are the keyspaces on which the latest change took permissions. There the role and its logins also lose what they
+	// have as creators, which would undo that change.
+	Narrowed []string `json:"narrowed,omitempty"`
 	// HandBack is set if CSM gives up the role and leaves it as it is.
 	HandBack bool `json:"handBack,omitempty"`
 }

@@ -26,3 +26,20 @@ func TestTheSuperuserGrantsOnlyOnTheKeyspacesOfApplications(t *testing.T) {
 		}
 	}
 }
+
+func TestANarrowedKeyspaceTakesWhatTheRoleAndItsLoginsCreatedThere(t *testing.T) {
+	owned, table := []string{"ALTER", "DROP"}, applicable("data/k/t", false)
+	ring := &Ring{Manager: "csm", Authorizer: true, HasSuperuser: true, Resources: map[string]bool{"data/k": true, "data/k/t": true},
+		Roles: map[string]Actual{"csm": {}, "app": {}, "v1": {Login: true, MemberOf: []string{"app"}}},
+		Permissions: map[string]map[string][]string{"csm": {"roles/app": owned, "roles/v1": owned},
+			"app": {"data": {"CREATE"}, "data/k": {"SELECT"}, "data/k/t": table}, "v1": {"data/k/t": table}}}
+
+	create := DataGrant{Keyspace: wildcard, Permissions: []string{"CREATE"}}
+	before := Spec{Name: "app", Grants: []DataGrant{create, {Keyspace: "k", Permissions: []string{"SELECT"}}}}
+	want := Role{Spec: Spec{Name: "app", Grants: []DataGrant{create}}}
+	want.Narrowed = ring.NarrowedKeyspaces(before, want.Spec)
+
+	if lacking := Diff(ring, []Role{want}, nil).after.lacks("v1", []string{"SELECT"}, "data/k/t"); len(lacking) == 0 {
+		t.Error("got a login that still reads the table, want none")
+	}
+}

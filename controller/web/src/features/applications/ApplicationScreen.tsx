@@ -110,7 +110,8 @@ function Grants({ id, clusters }: { id: string; clusters: Schemas['ClusterAccess
       {grants?.map((grant) => {
         const { keyspace, table, function: routine, mbean, permissions } = grant
         const place = keyspace === '*' ? 'All keyspaces' : keyspace
-        const target = mbean ?? (routine === '*' ? `Functions of ${place}` : [place, table, routine].filter(Boolean).join('.'))
+        const target =
+          mbean ?? (routine === '*' ? `Functions of ${place}` : [place, table, routine].filter(Boolean).join('.'))
         return (
           <Group key={target} gap="xs" justify="space-between">
             <div>

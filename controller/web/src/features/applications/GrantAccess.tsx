@@ -97,7 +97,17 @@ export function GrantAccess({ application }: { application: string }) {
 }
 
 /** Takes a grant from an application's role, as `csm db revoke` does. A whole keyspace takes its functions along. */
-export function RevokeAccess({ cluster, id, grant, target }: { cluster: string; id: string; grant: Grant; target: string }) {
+export function RevokeAccess({
+  cluster,
+  id,
+  grant,
+  target,
+}: {
+  cluster: string
+  id: string
+  grant: Grant
+  target: string
+}) {
   const name = `${cluster}/databaseRoles/${id}`
   return (
     <Action

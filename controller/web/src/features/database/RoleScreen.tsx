@@ -36,7 +36,10 @@ export default function RoleScreen() {
               <Facts
                 facts={{
                   Source: role.source,
-                  Holder: role.source === 'shell' ? role.holder : role.holder && <NameLink name={role.holder}>{role.holder}</NameLink>,
+                  Holder:
+                    role.source === 'shell'
+                      ? role.holder
+                      : role.holder && <NameLink name={role.holder}>{role.holder}</NameLink>,
                   Owner: role.owner,
                   Login: role.login ? 'Yes' : 'No',
                   Identities: role.identities?.join(', '),

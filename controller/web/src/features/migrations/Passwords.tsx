@@ -254,7 +254,11 @@ export function Passwords({
           </SaveFirst>
         )
       }
-      body={({ role, password = '', keep }, { logins }) => ({ ...logins, keep: splitList(keep), current: role ? { role, password } : undefined })}
+      body={({ role, password = '', keep }, { logins }) => ({
+        ...logins,
+        keep: splitList(keep),
+        current: role ? { role, password } : undefined,
+      })}
       doneText="The cluster has the passwords"
       command={({ applications, keep }) => [
         'cluster',
