@@ -47,8 +47,6 @@ type draft struct {
 	// skip is Spec.Skip with the optional stages. chosen are the optional stages that the run has so far.
 	skip, chosen []string
 	hasChosen    bool
-	// isRelease13 is not among the rules, because Apply does not depend on it.
-	isRelease13 bool
 }
 
 // readDraft reads the state and the ring, and chooses the stages of a run.
@@ -64,7 +62,7 @@ func (m Migrations) readDraft(ctx context.Context, s Spec) (*draft, error) {
 		return nil, err
 	}
 
-	d := &draft{skip: s.Skip, isRelease13: m.Store.InForce(state.Release13)}
+	d := &draft{skip: s.Skip}
 	s.Skip = slices.DeleteFunc(slices.Clone(s.Skip), isOptionalStage)
 	if err := m.Store.View(ctx, func(ctx context.Context, q state.Querier) error { return d.read(ctx, q, s, m.Clock.Now()) }); err != nil {
 		return nil, err
