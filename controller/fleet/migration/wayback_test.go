@@ -40,18 +40,15 @@ func TestEveryRunCanBeUndoneNewestFirst(t *testing.T) {
 	plain, restart := r.spec, migration.Spec{Cluster: r.spec.Cluster, Goal: migration.Restart}
 	first := plain
 	first.Skip = append([]string{"nodes-only", "jmx", "post-quantum"}, plain.Skip...)
-	adding := func(door string) migration.Spec {
-		s := plain
-		s.Add = []string{door}
-		return s
-	}
+	second, third := plain, plain
+	second.Skip, third.Add = first.Skip[1:], []string{"post-quantum"}
 
 	securing := r.finish(first)
-	nodesOnly := r.finish(adding("nodes-only"))
+	nodesOnly := r.finish(second)
 	r.nodes[1].file.Client.Optional, r.nodes[1].running.Client.Optional = true, true
 	r.turn()
 	repair := r.finish(plain)
-	postQuantum := r.finish(adding("post-quantum"))
+	postQuantum := r.finish(third)
 	var lastRestart string
 	for range 10 { // as many as the state keeps
 		lastRestart = r.finish(restart)

@@ -117,7 +117,7 @@ var migrationEdits = []edit{
 	neverTrue(migrationBlockers, "!known || version.Before(safeLoginsRelease)"),
 	neverTrue(migrationBlockers, `d.Spec.ByRack && why != ""`),
 	neverTrue(migrationBlockers, "!file.Access.Known()"),
-	neverTrue(migrationBlockers, "isForeign && needsOurs"),
+	neverTrue(migrationBlockers, "servesOtherCA(*n) && needsOurs"),
 	neverTrue(migrationBlockers, "file.HasLogins() && file.Authenticator != tlschange.Passwords"),
 	neverTrue(migrationBlockers, "known && version.Before(release.Release{Major: 4, Minor: 1})"),
 	neverTrue(migrationBlockers, "other >= 0"),

@@ -75,7 +75,7 @@ func TestAnUpgradeVoidsNoApproval(t *testing.T) {
 	for _, c := range [][2]string{
 		{"certificate", "certificate issue --ca internal --csr " + ada.csrFile("app.example")},
 		{"server certificate", "certificate issue --ca internal --template server --ttl 36h --server-key P-384 --dns web.example"},
-		{"bundle", "bundle create orders -c prod --role shop_reader --link"},
+		{"bundle", "bundle create orders -c prod --role shop_reader --ttl 30d --link"},
 		{"gateway", "gateway create prod/main --host cql.example"},
 		{"temporary access", "db access request -c prod --role shop_reader --for 2h --reason incident --out ~/access.zip"},
 		{"roles file", "db apply -c prod -f " + ada.file("more.yaml", shopRoles+"  - {name: extra}\n")},

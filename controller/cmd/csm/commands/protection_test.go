@@ -11,7 +11,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -44,7 +43,7 @@ func TestProtectionsAreKeptUntilTheyAreLowered(t *testing.T) {
 	u.prints(3, "protection prove prod")
 	u.prints(2, "protection keep prod --protection login")
 	u.prints(3, "protection keep prod --protection audit-log")
-	u.prints(0, "protection keep prod", protection.Names()...)
+	u.prints(0, "protection keep prod", tlschange.ProtectionNames(func(p *tlschange.Protection) bool { return !p.IsExtra })...)
 	u.prints(0, "protection prove prod")
 	u.prints(0, "protection repair prod", "No agent reports")
 	u.prints(0, "cluster get prod", "on, tested")

@@ -95,7 +95,7 @@ export function AddNodes({ cluster, nodes }: { cluster: string; nodes: Schemas['
           placeholder: 'db.example.net',
           when: byNetwork,
         },
-        rightsField,
+        { ...rightsField, initial: 'restart' },
         {
           key: 'ttl',
           label: 'The commands expire after',
