@@ -1716,6 +1716,10 @@ components:
     Application:
       additionalProperties: false
       properties:
+        allowNodeNames:
+          description: its certificates may have those of its names that nodes have too, so its owners can pose as those nodes; an update without it keeps the value
+          type: boolean
+          x-csm-zero-differs: true
         authority:
           description: the only authority that the owners may use; any of the tenant if empty
           examples:
@@ -1820,6 +1824,10 @@ components:
     ApplicationBody:
       additionalProperties: false
       properties:
+        allowNodeNames:
+          description: its certificates may have those of its names that nodes have too, so its owners can pose as those nodes; an update without it keeps the value
+          type: boolean
+          x-csm-zero-differs: true
         authority:
           description: the only authority that the owners may use; any of the tenant if empty
           examples:
@@ -10299,6 +10307,10 @@ components:
     NewApplicationBody:
       additionalProperties: false
       properties:
+        allowNodeNames:
+          description: its certificates may have those of its names that nodes have too, so its owners can pose as those nodes; an update without it keeps the value
+          type: boolean
+          x-csm-zero-differs: true
         authority:
           description: the only authority that the owners may use; any of the tenant if empty
           examples:

@@ -393,9 +393,11 @@ type SetApplication struct {
 	// The revision that is replaced; 0 registers the application.
 	Revision uint64 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
 	// Whether its bundles and certificates may renew themselves. Ignored before schema 9710.
-	SelfRenewal   bool `protobuf:"varint,175,opt,name=self_renewal,json=selfRenewal,proto3" json:"self_renewal,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SelfRenewal bool `protobuf:"varint,175,opt,name=self_renewal,json=selfRenewal,proto3" json:"self_renewal,omitempty"`
+	// Whether its certificates may have the names of nodes. Ignored before schema 10300.
+	AllowNodeNames bool `protobuf:"varint,176,opt,name=allow_node_names,json=allowNodeNames,proto3" json:"allow_node_names,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SetApplication) Reset() {
@@ -498,6 +500,13 @@ func (x *SetApplication) GetSelfRenewal() bool {
 	return false
 }
 
+func (x *SetApplication) GetAllowNodeNames() bool {
+	if x != nil {
+		return x.AllowNodeNames
+	}
+	return false
+}
+
 // DeleteApplication deletes an application. Its certificates stay valid.
 type DeleteApplication struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -574,7 +583,7 @@ const file_cluster_v1_access_proto_rawDesc = "" +
 	"\vChangeGroup\x12\x16\n" +
 	"\x02id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x02id\x12\x1b\n" +
 	"\x03add\x18\x02 \x03(\tB\t\xea\xe0\x18\x05\b\x80\x04\x10dR\x03add\x12!\n" +
-	"\x06remove\x18\x03 \x03(\tB\t\xea\xe0\x18\x05\b\x80\x04\x10dR\x06remove\"\xe2\x02\n" +
+	"\x06remove\x18\x03 \x03(\tB\t\xea\xe0\x18\x05\b\x80\x04\x10dR\x06remove\"\x8d\x03\n" +
 	"\x0eSetApplication\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12)\n" +
 	"\vdescription\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\vdescription\x12!\n" +
@@ -585,7 +594,8 @@ const file_cluster_v1_access_proto_rawDesc = "" +
 	"\tauthority\x18\a \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\tauthority\x12&\n" +
 	"\ttemplates\x18\b \x03(\tB\b\xea\xe0\x18\x04\b?\x10\x10R\ttemplates\x12\x1a\n" +
 	"\brevision\x18\t \x01(\x04R\brevision\x12\"\n" +
-	"\fself_renewal\x18\xaf\x01 \x01(\bR\vselfRenewal\"0\n" +
+	"\fself_renewal\x18\xaf\x01 \x01(\bR\vselfRenewal\x12)\n" +
+	"\x10allow_node_names\x18\xb0\x01 \x01(\bR\x0eallowNodeNames\"0\n" +
 	"\x11DeleteApplication\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04nameBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 

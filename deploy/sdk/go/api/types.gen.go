@@ -270,20 +270,21 @@ type AnswerOrdersRequest struct {
 }
 
 type Application struct {
-	Authority   string    `json:"authority,omitzero"` // the only authority that the owners may use; any of the tenant if empty
-	CreateTime  time.Time `json:"createTime"`
-	Description string    `json:"description,omitzero"`
-	DNS         []string  `json:"dns,omitzero"` // host names; *.DOMAIN stands for every name below DOMAIN
-	ETag        string    `json:"etag"`
-	IPs         []string  `json:"ips,omitzero"`
-	Name        string    `json:"name"`
-	Owners      []string  `json:"owners,omitzero"` // subjects; each also needs the role developer
-	Revision    int64     `json:"revision"`
-	SelfRenewal bool      `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; an update without it keeps the value
-	Templates   []string  `json:"templates,omitzero"`   // the only templates that the owners may use; any if empty
-	UpdateTime  time.Time `json:"updateTime"`
-	URIs        []string  `json:"uris,omitzero"`     // a new application without any gets its SPIFFE ID
-	Warnings    []string  `json:"warnings,omitzero"` // in the answer to a change: owners who cannot get certificates yet
+	AllowNodeNames bool      `json:"allowNodeNames,omitzero"` // its certificates may have those of its names that nodes have too, so its owners can pose as those nodes; an update without it keeps the value
+	Authority      string    `json:"authority,omitzero"`      // the only authority that the owners may use; any of the tenant if empty
+	CreateTime     time.Time `json:"createTime"`
+	Description    string    `json:"description,omitzero"`
+	DNS            []string  `json:"dns,omitzero"` // host names; *.DOMAIN stands for every name below DOMAIN
+	ETag           string    `json:"etag"`
+	IPs            []string  `json:"ips,omitzero"`
+	Name           string    `json:"name"`
+	Owners         []string  `json:"owners,omitzero"` // subjects; each also needs the role developer
+	Revision       int64     `json:"revision"`
+	SelfRenewal    bool      `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; an update without it keeps the value
+	Templates      []string  `json:"templates,omitzero"`   // the only templates that the owners may use; any if empty
+	UpdateTime     time.Time `json:"updateTime"`
+	URIs           []string  `json:"uris,omitzero"`     // a new application without any gets its SPIFFE ID
+	Warnings       []string  `json:"warnings,omitzero"` // in the answer to a change: owners who cannot get certificates yet
 }
 
 type ApplicationAccess struct {
@@ -291,14 +292,15 @@ type ApplicationAccess struct {
 }
 
 type ApplicationBody struct {
-	Authority   *string  `json:"authority,omitzero"` // the only authority that the owners may use; any of the tenant if empty
-	Description *string  `json:"description,omitzero"`
-	DNS         []string `json:"dns,omitzero"` // host names; *.DOMAIN stands for every name below DOMAIN
-	IPs         []string `json:"ips,omitzero"`
-	Owners      []string `json:"owners,omitzero"`      // subjects; each also needs the role developer
-	SelfRenewal *bool    `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; an update without it keeps the value
-	Templates   []string `json:"templates,omitzero"`   // the only templates that the owners may use; any if empty
-	URIs        []string `json:"uris,omitzero"`        // a new application without any gets its SPIFFE ID
+	AllowNodeNames *bool    `json:"allowNodeNames,omitzero"` // its certificates may have those of its names that nodes have too, so its owners can pose as those nodes; an update without it keeps the value
+	Authority      *string  `json:"authority,omitzero"`      // the only authority that the owners may use; any of the tenant if empty
+	Description    *string  `json:"description,omitzero"`
+	DNS            []string `json:"dns,omitzero"` // host names; *.DOMAIN stands for every name below DOMAIN
+	IPs            []string `json:"ips,omitzero"`
+	Owners         []string `json:"owners,omitzero"`      // subjects; each also needs the role developer
+	SelfRenewal    *bool    `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; an update without it keeps the value
+	Templates      []string `json:"templates,omitzero"`   // the only templates that the owners may use; any if empty
+	URIs           []string `json:"uris,omitzero"`        // a new application without any gets its SPIFFE ID
 }
 
 type ApplicationHolder struct {
@@ -2550,16 +2552,17 @@ type NewACMEKey struct {
 }
 
 type NewApplicationBody struct {
-	Authority   *string  `json:"authority,omitzero"` // the only authority that the owners may use; any of the tenant if empty
-	Description *string  `json:"description,omitzero"`
-	DNS         []string `json:"dns,omitzero"` // host names; *.DOMAIN stands for every name below DOMAIN
-	ID          string   `json:"id"`           // last segment of its name; also allowed as a common name
-	IPs         []string `json:"ips,omitzero"`
-	Owners      []string `json:"owners,omitzero"`      // subjects; each also needs the role developer
-	Provisional *bool    `json:"provisional,omitzero"` // a later request to create this ID replaces it, unless its description has changed
-	SelfRenewal *bool    `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; an update without it keeps the value
-	Templates   []string `json:"templates,omitzero"`   // the only templates that the owners may use; any if empty
-	URIs        []string `json:"uris,omitzero"`        // a new application without any gets its SPIFFE ID
+	AllowNodeNames *bool    `json:"allowNodeNames,omitzero"` // its certificates may have those of its names that nodes have too, so its owners can pose as those nodes; an update without it keeps the value
+	Authority      *string  `json:"authority,omitzero"`      // the only authority that the owners may use; any of the tenant if empty
+	Description    *string  `json:"description,omitzero"`
+	DNS            []string `json:"dns,omitzero"` // host names; *.DOMAIN stands for every name below DOMAIN
+	ID             string   `json:"id"`           // last segment of its name; also allowed as a common name
+	IPs            []string `json:"ips,omitzero"`
+	Owners         []string `json:"owners,omitzero"`      // subjects; each also needs the role developer
+	Provisional    *bool    `json:"provisional,omitzero"` // a later request to create this ID replaces it, unless its description has changed
+	SelfRenewal    *bool    `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; an update without it keeps the value
+	Templates      []string `json:"templates,omitzero"`   // the only templates that the owners may use; any if empty
+	URIs           []string `json:"uris,omitzero"`        // a new application without any gets its SPIFFE ID
 }
 
 type NewBundleBody struct {
