@@ -25,10 +25,15 @@ type Application struct {
 	Revision               uint64
 	// SelfRenewal lets its bundles and certificates renew themselves.
 	SelfRenewal bool
+	// AllowNodeNames lets its certificates have the names and addresses of nodes.
+	AllowNodeNames bool
 }
 
 // SchemaSelfRenewal is the alteration since which applications have SelfRenewal.
 const SchemaSelfRenewal = 9710
+
+// schemaNodeNames adds the column of AllowNodeNames. Changes come into force in the order of their numbers, so state.Release13 implies it.
+const schemaNodeNames = 10240
 
 // ApplicationName returns the full name of an application.
 func ApplicationName(tenant, id string) string {
@@ -76,13 +81,20 @@ func selectApplications(ctx context.Context, q state.Querier, clauses string, ar
 	} else if on {
 		selfRenewal = "self_renewal"
 	}
+	allowNodeNames := "false"
+	if on, err := state.InForce(ctx, q, state.Release13); err != nil {
+		return nil, err
+	} else if on {
+		allowNodeNames = "allow_node_names"
+	}
+
 	return state.Collect(ctx, q, func(r state.Scanner) (a Application, err error) {
 		err = r.Scan(&a.Name, &a.Description, (*stringList)(&a.Owners), (*stringList)(&a.DNS), (*stringList)(&a.IPs),
 			(*stringList)(&a.URIs), &a.Authority, (*stringList)(&a.Templates), state.Millis(&a.CreateTime), state.Millis(&a.UpdateTime),
-			&a.Revision, &a.SelfRenewal)
+			&a.Revision, &a.SelfRenewal, &a.AllowNodeNames)
 		return a, err
-	}, `SELECT name, description, owners, dns, ips, uris, authority, templates, create_time, update_time, revision, `+selfRenewal+`
-		FROM applications `+clauses, args...)
+	}, `SELECT name, description, owners, dns, ips, uris, authority, templates, create_time, update_time, revision,
+		`+selfRenewal+`, `+allowNodeNames+` FROM applications `+clauses, args...)
 }
 
 // ApplicationNames is like ApplicationsIn, but returns only the full names.
@@ -180,6 +192,7 @@ func applySetApplication(a *state.Apply, c *clusterv1.SetApplication) (*clusterv
 	app := Application{Description: c.Description, CreateTime: a.Now, Application: rbac.Application{Name: c.Name,
 		Owners: c.Owners, DNS: c.Dns, IPs: c.Ips, URIs: c.Uris, Authority: c.Authority, Templates: c.Templates}}
 	app.SelfRenewal = c.SelfRenewal && a.InForce(SchemaSelfRenewal)
+	app.AllowNodeNames = c.AllowNodeNames && a.InForce(state.Release13)
 	if err := checkApplication(&app); err != nil {
 		return nil, err
 	}
@@ -234,6 +247,9 @@ func storeApplication(a *state.Apply, old *Application, app Application) error {
 		app.CreateTime.UnixMilli(), a.Now.UnixMilli(), int64(a.Index))
 	if err == nil && app.SelfRenewal {
 		_, err = a.Exec(`UPDATE applications SET self_renewal = 1 WHERE name = ?`, app.Name)
+	}
+	if err == nil && app.AllowNodeNames {
+		_, err = a.Exec(`UPDATE applications SET allow_node_names = 1 WHERE name = ?`, app.Name)
 	}
 	verb := state.Updated
 	if old == nil {

@@ -91,5 +91,8 @@ func (app *Application) values() events.Values {
 	if app.SelfRenewal {
 		values["selfRenewal"] = "true"
 	}
+	if app.AllowNodeNames {
+		values["allowNodeNames"] = "true"
+	}
 	return values
 }

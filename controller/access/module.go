@@ -96,6 +96,8 @@ CREATE TABLE person_roles (
 			{Number: schemaApplicationCredentials, Opens: "deleting an application deletes its ACME keys, ACME accounts and API keys"},
 			{Number: SchemaSelfRenewal, Opens: "bundles and certificates that renew themselves (`csm app refresh`)",
 				SQL: `ALTER TABLE applications ADD COLUMN self_renewal INTEGER NOT NULL DEFAULT 0`},
+			{Number: schemaNodeNames, Opens: "refusing the names of nodes to applications and ACME accounts (`csm app update --allow-node-names`)",
+				SQL: `ALTER TABLE applications ADD COLUMN allow_node_names INTEGER NOT NULL DEFAULT 0`},
 			{Number: SchemaExpiry, Opens: "role bindings that expire (`csm access grant --ttl`)",
 				SQL: `ALTER TABLE role_bindings ADD COLUMN expire_time INTEGER NOT NULL DEFAULT 0`}},
 		Commands: func(r *state.Registry) {

@@ -30,6 +30,8 @@ type ApplicationBody struct {
 	Authority   string   `json:"authority,omitempty" maxLength:"256" example:"main" doc:"the only authority that the owners may use; any of the tenant if empty"`
 	Templates   []string `json:"templates,omitempty" maxItems:"16" doc:"the only templates that the owners may use; any if empty"`
 	SelfRenewal *bool    `json:"selfRenewal,omitempty" doc:"its bundles and certificates may renew themselves; an update without it keeps the value"`
+
+	AllowNodeNames *bool `json:"allowNodeNames,omitempty" doc:"its certificates may have those of its names that nodes have too, so its owners can pose as those nodes; an update without it keeps the value"`
 }
 
 // provisional is the description of an application that securing has registered. Scripts register theirs afterwards, and must not fail.
@@ -64,7 +66,8 @@ func (p ApplicationPath) name() string { return access.ApplicationName(p.Tenant,
 func applicationOf(a access.Application) Application {
 	return Application{Name: a.Name, ETag: rest.Etag(a.Revision), Revision: a.Revision, CreateTime: a.CreateTime,
 		UpdateTime: a.UpdateTime, ApplicationBody: ApplicationBody{Description: a.Description, Owners: a.Owners, DNS: a.DNS,
-			IPs: a.IPs, URIs: a.URIs, Authority: a.Authority, Templates: a.Templates, SelfRenewal: &a.SelfRenewal}}
+			IPs: a.IPs, URIs: a.URIs, Authority: a.Authority, Templates: a.Templates, SelfRenewal: &a.SelfRenewal,
+			AllowNodeNames: &a.AllowNodeNames}}
 }
 
 func (s *api) applications() {
@@ -184,6 +187,7 @@ func (s *api) updateApplication(ctx context.Context, in *struct {
 		return nil, err
 	}
 	in.Body.SelfRenewal = cmp.Or(in.Body.SelfRenewal, &old.SelfRenewal)
+	in.Body.AllowNodeNames = cmp.Or(in.Body.AllowNodeNames, &old.AllowNodeNames)
 	return s.setApplication(ctx, old.Name, old.Revision, in.Body)
 }
 
@@ -210,8 +214,13 @@ func (s *api) setApplication(ctx context.Context, name string, revision uint64,
 	if selfRenewal && !s.Env.Store.InForce(access.SchemaSelfRenewal) {
 		return nil, state.NotUpgraded("self-renewal needs a finalized upgrade")
 	}
+	allowNodeNames := b.AllowNodeNames != nil && *b.AllowNodeNames
+	if allowNodeNames && !s.Env.Store.InForce(state.Release13) {
+		return nil, state.NotUpgraded("allowing the names of nodes needs a finalized upgrade")
+	}
 	if err := s.propose(ctx, name, &clusterv1.SetApplication{Name: name, SelfRenewal: selfRenewal, Description: b.Description, Owners: b.Owners,
-		Dns: b.DNS, Ips: b.IPs, Uris: b.URIs, Authority: b.Authority, Templates: b.Templates, Revision: revision}); err != nil {
+		Dns: b.DNS, Ips: b.IPs, Uris: b.URIs, Authority: b.Authority, Templates: b.Templates, Revision: revision,
+		AllowNodeNames: allowNodeNames}); err != nil {
 		return nil, err
 	}
 	if state.OnlyTries(ctx) {

@@ -62,6 +62,9 @@ func appView(s *cli.Session, app api.Application) ui.View {
 	p.Add("CA", "%s", cli.Pick(resource.Last(app.Authority), "any"))
 	p.Add("templates", "%s", cli.Pick(strings.Join(app.Templates, ", "), "any"))
 	p.Add("self-renewal", "%s", cli.YesNo(app.SelfRenewal != nil && *app.SelfRenewal))
+	if app.AllowNodeNames != nil && *app.AllowNodeNames {
+		p.Add("names of nodes", "allowed")
+	}
 	return ui.View{Pairs: p}
 }
 
@@ -77,6 +80,7 @@ func (v *appFlags) add(c *cobra.Command) {
 	f.StringVar(&v.Authority, "ca", "", "the only CA that its owners may use (default any of the tenant)")
 	f.StringSliceVar(&v.Templates, "template", nil, "the only templates that its owners may use (default any)")
 	v.SelfRenewal = f.Bool("self-renewal", false, "let its bundles and certificates renew themselves (see csm app refresh)")
+	v.AllowNodeNames = f.Bool("allow-node-names", false, "let its certificates have names of nodes, as Sidecar needs; its owners can pose as those nodes")
 	f.StringVar(&v.Description, "description", "", "what the application is")
 }
 
@@ -92,6 +96,8 @@ func (v *appFlags) body(s *cli.Session, old api.Application) api.ApplicationBody
 		Templates:   cli.Given(s, "template", v.Templates, old.Templates),
 		Description: cli.Given(s, "description", v.Description, old.Description),
 		SelfRenewal: cli.Given(s, "self-renewal", v.SelfRenewal, nil),
+
+		AllowNodeNames: cli.Given(s, "allow-node-names", v.AllowNodeNames, nil),
 	}
 }
 
@@ -109,7 +115,7 @@ func registerApp(a *cli.App) *cobra.Command {
 		b := flags.body(s, api.Application{})
 		return cli.PrintOutcome(s, op.CreateApplication(s.TenantName(), api.NewApplicationBody{ID: args[0], Owners: b.Owners, DNS: b.DNS,
 			IPs: b.IPs, URIs: b.URIs, Authority: b.Authority, Templates: b.Templates, Description: b.Description,
-			SelfRenewal: b.SelfRenewal}), appView)
+			SelfRenewal: b.SelfRenewal, AllowNodeNames: b.AllowNodeNames}), appView)
 	})
 }
 
@@ -120,7 +126,7 @@ func updateApp(a *cli.App) *cobra.Command {
 		Long:              "Each flag replaces its whole list, and an empty value clears it. Certificates that were issued stay valid.",
 		Example:           "  csm app update orders --owner alice --owner bob\n  csm app update orders --dns orders.example.com,shop.example.com"}
 	flags.add(c)
-	c.MarkFlagsOneRequired("owner", "dns", "ip", "uri", "ca", "template", "description", "self-renewal")
+	c.MarkFlagsOneRequired("owner", "dns", "ip", "uri", "ca", "template", "description", "self-renewal", "allow-node-names")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		old, _, err := cli.Get(s, op.GetApplication(appName(s, args[0])))
 		if err != nil {

@@ -42,6 +42,9 @@ type Holder struct {
 	bundle  bundle.Bundle
 	version bundle.Version
 
+	// owner is nil for a bundle, which has no host names.
+	owner *access.Application
+
 	application, location string
 	lineage               holder.Lineage
 	// stored is zero until its first contact is recorded.
@@ -158,7 +161,7 @@ func (h *Holder) readApplication(ctx context.Context, q state.Querier, cluster s
 	if i < 0 || h.leaf.IsCA || h.record.Node != "" || h.record.Identity != "" {
 		return noApplication()
 	}
-	h.application = all[i].Name
+	h.application, h.owner = all[i].Name, &all[i]
 	h.authority = cmp.Or(all[i].Authority, resource.Parent(h.record.Issuer))
 	h.validity = h.leaf.NotAfter.Sub(h.leaf.NotBefore) - authority.Backdate
 	if err := h.checkAllowed(all[i]); err != nil {

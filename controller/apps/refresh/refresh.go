@@ -53,6 +53,11 @@ func (s *Service) Issue(ctx context.Context, h *Holder, csr []byte) ([][]byte, e
 		Authority: h.authority, Region: s.Region, Template: old.Template, CSR: csr, FromCSR: true, Subject: h.leaf.Subject.CommonName,
 		Names: certificate.OfCertificate(h.leaf), Reserved: h.version.Identity, Validity: h.validity, Due: old.NotAfter,
 		ServerOnly: slices.Equal(h.leaf.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth})}
+	if h.owner != nil {
+		r.Permit = func(g issuance.Granted) error {
+			return s.Issuance.CheckNodeNames(ctx, old.Tenant, h.owner, g.Names, g.CommonName)
+		}
+	}
 	if state.OnlyTries(ctx) {
 		_, err := s.Issuance.Validate(ctx, r)
 		return nil, err

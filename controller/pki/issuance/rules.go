@@ -30,6 +30,8 @@ type Facts struct {
 	Node func(ctx context.Context, name string) (policy.Node, error)
 	// HasCluster reports whether there is a cluster of this full name.
 	HasCluster func(ctx context.Context, name string) (bool, error)
+	// NodeName returns one of names that a node of the tenant has too, or "".
+	NodeName func(ctx context.Context, tenant string, names []string) (string, error)
 }
 
 // Bases looks up a built-in template that a tenant's template may extend.

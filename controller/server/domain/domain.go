@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
@@ -161,7 +162,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 	d.Issuance = issuance.New(d.Authorities, log, clock, rand.Reader,
 		issuance.Options{HourlyCap: cfg.Limits.CertificatesPerHour,
 			Observe: d.Metrics.ObserveIssue, Turns: d.Turns,
-			Rules: d.Rules, Facts: ruleFacts(certificates, d.Fleet)})
+			Rules: d.Rules, Facts: ruleFacts(store, certificates, d.Fleet)})
 	d.Handout = serverkeys.New(store, log, d.Keyring, clock)
 	d.Joining = joining.New(store, log, clock)
 	d.Rollouts = rollout.New(store, log, clock)
@@ -184,7 +185,7 @@ func (d *Domain) anchors(ctx context.Context, name string) ([][]byte, error) {
 }
 
 // ruleFacts gives templates and policies access to earlier certificates, nodes and clusters.
-func ruleFacts(l *ledger.Replicated, f *fleet.Fleet) issuance.Facts {
+func ruleFacts(store *state.Store, l *ledger.Replicated, f *fleet.Fleet) issuance.Facts {
 	return issuance.Facts{
 		Ledger: l,
 		Node: func(ctx context.Context, name string) (policy.Node, error) {
@@ -193,6 +194,14 @@ func ruleFacts(l *ledger.Replicated, f *fleet.Fleet) issuance.Facts {
 			return policy.Node{Name: resource.Last(name), Datacenter: i.Datacenter, Rack: i.Rack, Cassandra: i.Version}, err
 		},
 		HasCluster: f.HasCluster,
+		NodeName: func(ctx context.Context, tenant string, names []string) (string, error) {
+			if !store.InForce(state.Release13) { // until then, no operator can make an exception
+				return "", nil
+			}
+			return state.Read(ctx, store, func(ctx context.Context, q state.Querier) (string, error) {
+				return nodenames.FirstTaken(ctx, q, tenant, names)
+			})
+		},
 	}
 }
 

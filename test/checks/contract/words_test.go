@@ -128,7 +128,7 @@ var ownWords = map[string]string{
 
 // otherFlags may be used by any command.
 const otherFlags = `
-	abandon-missing action actor admin admin-out agent-config alert algorithm alias all allow allow-client allow-own
+	abandon-missing action actor admin admin-out agent-config alert algorithm alias all allow allow-client allow-node-names allow-own
 	allow-unrevocable allow-weak allow-withheld alternative anchors any-source api api-key-file app approval-ttl approvers archive-after
 	as ask at audience automatic backup bake bearer-file before-start bind blackout budget build bundle by-rack ca ca-file
 	add advertise internode join-peers manifest name no-wait seal

@@ -83,7 +83,10 @@ func (e *Endpoint) certificateRequest(ctx context.Context, q *request, o acme.Or
 		r.Names.URIs = app.URIs
 	}
 	r.Permit = func(g issuance.Granted) error { // another template may have replaced the directory's
-		if err := e.Admit(ctx, r.Tenant, g.Template); err != nil || app == nil {
+		if err := e.Admit(ctx, r.Tenant, g.Template); err != nil {
+			return err
+		}
+		if err := e.Issuance.CheckNodeNames(ctx, r.Tenant, app, g.Names, g.CommonName); err != nil || app == nil {
 			return err
 		}
 		return checkUse(app, g)

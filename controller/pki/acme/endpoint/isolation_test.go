@@ -54,3 +54,21 @@ func TestAnAccountThatWasDeletedOnTheLeaderOrdersNothingHere(t *testing.T) {
 	w.Quorum.Lag(func() { w.admin("DELETE", directory+"/acmeAccounts/"+path.Base(string(c.KID)), nil) })
 	w.refused(errorOf(c.order("a.apps.test")), "accountDoesNotExist", "register again")
 }
+
+func TestAnAccountGetsANodesNameOnlyByItsApplicationsException(t *testing.T) {
+	w := newWorld(t)
+	const name, refusal = "n1.apps.test", "could pose as a Cassandra node"
+	w.admin("POST", tenant+"/applications", map[string]any{"id": "sidecar", "dns": []string{name}})
+	unbound, bound := w.registered(), w.stranger()
+	w.ok(bound.register(w.bindingKey(map[string]any{"application": "sidecar"})))
+	early := unbound.ready(name)
+
+	w.Cluster("prod")
+	w.admin("POST", tenant+"/clusters/prod/joinTokens", map[string]any{"node": "n1", "dns": []string{name}})
+	w.refused(errorOf(unbound.finalize(early, newKey(elliptic.P384()), name)), "rejectedIdentifier", refusal)
+	w.refused(errorOf(bound.order(name)), "rejectedIdentifier", refusal)
+
+	w.admin("POST", tenant+"/applications/sidecar:update", map[string]any{"dns": []string{name}, "allowNodeNames": true})
+	bound.obtain(name)
+	w.refused(errorOf(unbound.order(name)), "rejectedIdentifier", refusal)
+}

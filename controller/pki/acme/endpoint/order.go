@@ -129,7 +129,11 @@ func (e *Endpoint) newOrder(ctx context.Context, q *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
-	if _, err := e.checkAllowed(ctx, q, names); err != nil {
+	app, err := e.checkAllowed(ctx, q, names)
+	if err != nil {
+		return response{}, err
+	}
+	if err := e.Issuance.CheckNodeNames(ctx, q.directory.Tenant, app, names, ""); err != nil { // spares the client the challenges
 		return response{}, err
 	}
 	if err := e.checkReplaces(ctx, q, in.Replaces, names); err != nil {

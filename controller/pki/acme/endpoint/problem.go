@@ -57,6 +57,7 @@ var (
 		"request-id-used":  {http.StatusForbidden, "orderNotReady"},
 		"already-replaced": {http.StatusConflict, "alreadyReplaced"},
 		"name-not-allowed": {http.StatusBadRequest, "rejectedIdentifier"},
+		"node-name":        {http.StatusBadRequest, "rejectedIdentifier"},
 		"bad-name":         {http.StatusBadRequest, "rejectedIdentifier"},
 	}
 	problemsByCode = map[fault.Code]problemKind{

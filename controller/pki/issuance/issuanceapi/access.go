@@ -151,18 +151,31 @@ func (s *api) ownApplications(ctx context.Context, tenant string) ([]*access.App
 	return own, nil
 }
 
-// restrict limits a request to the result of ownApplications.
-func restrict(r *issuance.Request, own []*access.Application, storeAs string) {
+// restrict limits a request to the result of ownApplications. An application's certificate gets no name of a node, whoever
+// asks, because its owners could take its key or let it renew itself.
+func (s *api) restrict(ctx context.Context, r *issuance.Request, own []*access.Application, storeAs string) {
+	tenant := r.Tenant
 	if own == nil {
+		r.Permit = func(g issuance.Granted) error {
+			app, err := s.applications.Owning(ctx, tenant, g.Names, g.CommonName)
+			if app == nil || err != nil {
+				return err
+			}
+			return s.Issuance.CheckNodeNames(ctx, tenant, app, g.Names, g.CommonName)
+		}
 		return
 	}
+
 	r.OnlyCommonName = true
 	r.Permit = func(g issuance.Granted) error {
 		i := slices.IndexFunc(own, func(app *access.Application) bool { return app.Owns(g.Names, g.CommonName) })
 		if i < 0 {
 			return foreignNames(own, g)
 		}
-		return checkUse(own[i], g, storeAs)
+		if err := checkUse(own[i], g, storeAs); err != nil {
+			return err
+		}
+		return s.Issuance.CheckNodeNames(ctx, tenant, own[i], g.Names, g.CommonName)
 	}
 }
 

@@ -203,7 +203,7 @@ func (s *api) restrictedRequest(ctx context.Context, tenant string, b IssueBody,
 		Template: cmp.Or(b.Template, b.Profile), CSR: der, FromCSR: true, Names: names, Subject: b.Subject, Validity: validity,
 		PreferredValidity: preferred,
 		Key:               key, Possession: func() error { return s.challenges.Check(ctx, tenant, key, b.Challenge, b.Answer) }}
-	restrict(&r, own, b.StoreAs)
+	s.restrict(ctx, &r, own, b.StoreAs)
 	return r, nil
 }
 

@@ -91,6 +91,7 @@ export default function ApplicationScreen() {
                   Owners: application.owners?.map(actorName).join(', ') || 'None',
                   Authority: application.authority ? lastId(application.authority) : 'Any',
                   'Self-renewal': application.selfRenewal ? 'Allowed' : 'Not allowed',
+                  'Names of nodes': application.allowNodeNames ? 'Allowed' : 'Refused',
                   Templates: application.templates?.join(', ') || 'Any',
                 }}
               />

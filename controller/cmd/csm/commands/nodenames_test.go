@@ -1,0 +1,76 @@
+//go:build components
+
+package commands_test
+
+import (
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+)
+
+func TestAnApplicationGetsANodesNameOnlyByAnException(t *testing.T) {
+	t.Parallel()
+	ada := newUser(t)
+	ada.w.Cluster("prod")
+	ada.prints(0, "cluster join-command prod/n1 --dns n1.db.example --ip 10.0.0.1")
+	ada.file("wild.yaml", "{base: server, names: {wildcards: true}}")
+	ada.prints(0, "certificate template set wild -f ~/wild.yaml")
+	dana := ada.holding("dana", "developer", "tenants/default")
+	ada.prints(0, "app create orders --owner certificate:dana --dns *.db.example --ip 10.0.0.1,10.0.0.11")
+
+	issue := "certificate issue --ca internal --template wild --csr " + ada.requestFile("ok.db.example") + " --dns ok.db.example "
+	ofNode := []string{"--dns N1.db.example", "--ip 10.0.0.1", "--dns *.db.example", "--dns web.db.example --subject N1.db.example."}
+	for _, names := range ofNode {
+		dana.prints(3, issue+names, "could pose as a Cassandra node", "csm app update orders --allow-node-names")
+		ada.prints(3, issue+names, "could pose as a Cassandra node")
+	}
+	for _, names := range []string{"--dns 1.db.example", "--ip 10.0.0.11", "--dns *.n1.db.example"} {
+		dana.prints(0, issue+names)
+	}
+	ada.prints(0, issue+"--dns n1.db.example --dns of.no.application")
+
+	dana.prints(3, "app update orders --allow-node-names")
+	ada.prints(0, "app update orders --allow-node-names")
+	ada.prints(0, "app update orders --description kept")
+	for _, names := range ofNode {
+		dana.prints(0, issue+names)
+	}
+
+	ada.prints(0, "app update orders --allow-node-names=false")
+	dana.prints(3, issue+ofNode[0], "could pose as a Cassandra node")
+}
+
+func TestACertificateStopsRenewingItselfWhileANodeHasItsName(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.prints(0, "app create sidecar --dns n1.example --ca internal --self-renewal")
+	u.prints(0, "certificate issue --app sidecar --profile server --server-key P-384 --out ~/https.pem")
+
+	u.w.Join(u.w.Cluster("prod"), "n1")
+	u.refreshes(3, "~/https.pem --force", "true", "csm app update sidecar --allow-node-names")
+
+	u.ok(u.byPlan("node", "remove", "prod/n1", "--reason", "retired"))
+	u.refreshes(0, "~/https.pem --force", "true", "ran the hook")
+
+	u.w.Cluster("next")
+	u.prints(0, "cluster join-command next/n1 --dns n1.example")
+	u.prints(0, "app update sidecar --allow-node-names")
+	u.refreshes(0, "~/https.pem --force", "true", "ran the hook")
+}
+
+func TestTheNodesOfAnotherTenantTakeNoName(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.w.Join(u.w.Cluster("prod"), "n1")
+	u.prints(0, "ca create main -T def --region eu")
+	u.prints(0, "app create orders -T def --ip 10.0.0.1 --ca main")
+
+	u.prints(0, "certificate issue -T def --app orders --server-key P-384 --out ~/orders.pem")
+}
+
+func TestTheExceptionWaitsForAFinalizedUpgrade(t *testing.T) {
+	t.Parallel()
+	u := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
+
+	u.prints(5, "app create sidecar --allow-node-names", "finalize")
+}
