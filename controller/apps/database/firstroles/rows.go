@@ -217,7 +217,7 @@ func (p *rowPlan) addNewApplication(l migration.RingLogin) error {
 		p.addApplication(l.Role, present.PasswordHash)
 	case p.WasOpen:
 		return fault.New(fault.Conflict, "role-exists", "the cluster has a role %q already, with a password that any client may have set", l.Role).
-			Do("if that login is yours, repeat the command to keep it; otherwise choose another name")
+			Do("if that login is yours, repeat the command with it in --app to keep it; otherwise drop it, or choose another name")
 	case isAlike && (slices.Contains(p.Created, l.Role) || hasPassword(p.actual, l)): // an application may be using it
 		p.covered = append(p.covered, l.Role)
 		if named := p.choices[l.Role].Keyspaces; len(named) > 0 && p.names(l.Role) {
