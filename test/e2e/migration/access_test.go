@@ -120,9 +120,10 @@ func TestOnlyChosenLoginsGetInAndEachToItsKeyspaces(t *testing.T) {
 		s.succeeds("db revoke --app orders --keyspace shop --yes")
 		s.mayNot(orders, readOrders)
 		s.mayNot(orders, `DROP KEYSPACE shop`)
+		s.run("db", "check")
+
 		s.succeeds("db revoke --role prepared --yes")
 		s.refuses("prepared", leftPassword)
-		s.run("db", "check")
 	})
 
 	t.Run("what a bundle creates survives its renewal", func(t *testing.T) {

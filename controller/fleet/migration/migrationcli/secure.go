@@ -50,6 +50,8 @@ type securing struct {
 	raw     json.RawMessage
 	open    []api.OpenDoor
 	adopt   Adopt
+	// hasSentLate is true once the command has sent the logins after the last pass.
+	hasSentLate bool
 }
 
 // Secure is the verb secure of the noun cluster.
@@ -118,8 +120,9 @@ func (x *securing) run() error {
 		x.awaitFiles()
 	}
 	// A repeated command may bring a new application, or replace a lost password.
-	for send := x.m.Secure.RolesWritten; ; send = needsPasswords(x.m) {
+	for send := x.m.Secure.RolesWritten; ; send = needsPasswords(x.m) || x.mustRestoreLogins(x.m) {
 		if send && x.m.State == "running" && !x.m.Back {
+			x.hasSentLate = hasEndedPasses(x.m)
 			if err := x.sendLogins(); err != nil {
 				return err
 			}
@@ -144,12 +147,27 @@ func (x *securing) run() error {
 // nextTask returns what this command must do for the migration now, or a zero Wait.
 func (x *securing) nextTask(m api.Migration) ringview.Wait {
 	switch {
-	case needsPasswords(m):
+	case needsPasswords(m), x.mustRestoreLogins(m):
 		return ringview.Wait{Code: "passwords-needed", Text: "this command sends the passwords"}
 	case x.files.areDue(m):
 		return ringview.Wait{Code: "files", Text: "this command writes the applications' files"}
 	}
 	return ringview.Wait{}
+}
+
+// mustRestoreLogins reports whether the run waits after its last pass. A stranger's login must not work for that long, and his change
+// to the agents' role may be the cause of the wait.
+func (x *securing) mustRestoreLogins(m api.Migration) bool {
+	if x.hasSentLate || m.Back || !hasEndedPasses(m) {
+		return false
+	}
+
+	isHeld := slices.ContainsFunc(m.Awaits, func(r api.Reason) bool { return r.Code != "checking" })
+	return isHeld && m.Secure.RolesWritten && stateOf(m.Secure.Stages, "chosen-access") == "pending"
+}
+
+func hasEndedPasses(m api.Migration) bool {
+	return !slices.ContainsFunc(m.Passes, func(p api.MigrationPass) bool { return p.State != "done" })
 }
 
 // conclude reports a migration that has stopped running. It says "secured" only after new attempts.
