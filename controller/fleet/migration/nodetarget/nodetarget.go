@@ -44,7 +44,7 @@ func Read(ctx context.Context, q state.Querier, node string) (*agentv1.Migration
 // EndsAdoption reports whether a running migration of the cluster has a confirmed plan that retires its take-over. Apply reads it,
 // and no run has that mark before state.Release13.
 func EndsAdoption(ctx context.Context, q state.Querier, cluster string) (bool, error) {
-	if in, err := state.InForce(ctx, q, state.Release13); !in {
+	if in, err := state.InForce(ctx, q, Since); !in {
 		return false, err
 	}
 
