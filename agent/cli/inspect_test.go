@@ -45,7 +45,7 @@ func TestInspectGivesTheVerdictOfTheOtherViews(t *testing.T) {
 	h := newHost(t)
 	sound := map[string]string{"listen_address": "127.0.0.1", "rpc_address": "127.0.0.1",
 		"storage_port": fmt.Sprint(h.cassandra.Instance().StoragePort), "native_transport_port": fmt.Sprint(h.cassandra.Instance().NativePort),
-		"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer",
+		"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer", "internode_authenticator": "com.example.Peers",
 		cql.ServerOptions + "internode_encryption": "all", cql.ServerOptions + "optional": "false", cql.ServerOptions + "require_client_auth": "true",
 		cql.ClientOptions + "enabled": "true", cql.ClientOptions + "optional": "false"}
 	onlyFiles := safetytest.Weakness{Settings: sound, Verdict: "shows no serious problem, but too much is unknown"}

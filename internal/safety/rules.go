@@ -118,15 +118,6 @@ var Rules = []*Rule{
 		Examine: Guidance{Topic: "internode settings", Command: secure, Follows: []string{"node-internode-encrypted"},
 			Fix: "server_encryption_options: {require_client_auth: true}"}},
 
-	{ID: "node-internode-nodes-only", Subject: node, Severity: High,
-		Title:   "The internode port accepts only the certificates of nodes",
-		Problem: "An application's certificate opens the internode port, which gives all data without a login",
-		Advice:  "Run `csm cluster secure`. It gives the internode port a CA that signs only for the cluster's nodes.",
-		Needs:   []Need{isOff("internode_accepts_applications")},
-		Observe: acceptsApplications,
-		Examine: Guidance{Topic: "peers of the internode port", Command: secure, Staged: true,
-			Fix: "in server_encryption_options, trust only a CA that signs for this cluster's nodes and for nothing else"}},
-
 	{ID: "node-jmx-protected", Subject: node, Severity: High,
 		Title:   "JMX is local, or encrypted and authenticated",
 		Problem: "Remote JMX lacks encryption or authentication",
@@ -146,6 +137,15 @@ var Rules = []*Rule{
 		Needs:   []Need{isNot("authorizer", tlschange.NoPermissions)},
 		Examine: Guidance{Topic: "permissions", Command: secure, Follows: []string{"node-authentication"},
 			Fix: "authorizer: CassandraAuthorizer, and GRANT each role its access"}},
+
+	{ID: "node-internode-nodes-only", Subject: node, Severity: High,
+		Title:   "The internode port accepts only the certificates of nodes",
+		Problem: "An application's certificate opens the internode port, which gives all data without a login",
+		Advice:  "Run `csm cluster secure`. It gives the internode port a CA that signs only for the cluster's nodes.",
+		Needs:   []Need{isOff("internode_accepts_applications")},
+		Observe: acceptsApplications,
+		Examine: Guidance{Topic: "peers of the internode port", Command: secure, Staged: true,
+			Fix: "in server_encryption_options, trust only a CA that signs for this cluster's nodes and for nothing else"}},
 
 	{ID: "endpoint-protocols", Subject: endpoint, Severity: High,
 		Title:   "TLS ports do not negotiate versions before TLS 1.2",

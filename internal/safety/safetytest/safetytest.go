@@ -53,18 +53,18 @@ var Weaknesses = []Weakness{
 		Report:   func(i *agentv1.InstanceFacts) { i.Observation.Settings.InternodeClientAuth = false },
 		Settings: map[string]string{cql.ServerOptions + "require_client_auth": "false"}},
 
-	{Rule: "node-internode-nodes-only", Level: safety.AtRisk,
-		Verdict: "is at risk: an application's certificate opens the internode port, which gives all data without a login",
-		Report: func(i *agentv1.InstanceFacts) {
-			i.Findings = append(i.Findings, &agentv1.Finding{Code: "internode-accepts-applications", Severity: "warning"})
-		}},
-
 	{Rule: "node-jmx-protected", Level: safety.AtRisk, Verdict: "is at risk: remote JMX lacks encryption or authentication",
 		Report: func(i *agentv1.InstanceFacts) { i.Jmx.Remote = true }},
 
 	{Rule: "node-authorization", Level: safety.AtRisk, Verdict: "is at risk: a node lets every role do everything",
 		Report:   func(i *agentv1.InstanceFacts) { i.Observation.Settings.Authorizer = tlschange.NoPermissions },
 		Settings: map[string]string{"authorizer": tlschange.NoPermissions}},
+
+	{Rule: "node-internode-nodes-only", Level: safety.AtRisk,
+		Verdict: "is at risk: an application's certificate opens the internode port, which gives all data without a login",
+		Report: func(i *agentv1.InstanceFacts) {
+			i.Findings = append(i.Findings, &agentv1.Finding{Code: "internode-accepts-applications", Severity: "warning"})
+		}},
 
 	{Rule: "endpoint-protocols", Level: safety.AtRisk, Verdict: "is at risk: a port accepts a version before TLS 1.2",
 		Report: func(i *agentv1.InstanceFacts) {
