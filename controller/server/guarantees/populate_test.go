@@ -65,7 +65,7 @@ func (f *fixture) body(op *spec.Operation, n int) object {
 	maps.Copy(body, map[string]object{
 		"createAuthority":            {"regions": []string{"eu"}},
 		"createJoinToken":            {"node": "spare", "dns": []string{"spare.example"}},
-		"createApplication":          {"dns": []string{id + ".example"}, "authority": firstID},
+		"createApplication":          {"dns": []string{id + ".example", "app-" + id + ".example"}, "authority": firstID},
 		"createBundle":               {"id": id, "allowUnrevocable": true},
 		"setNodeNames":               {"dns": []string{id + ".example"}},
 		"createGateway":              {"host": id + ".example"},
@@ -112,7 +112,7 @@ func (f *fixture) populate() {
 		}
 	}
 	f.note(tenant+"/certificates", func() {
-		f.mustCall("issueCertificate", 1, object{"authority": firstID, "csr": nil, "serverKey": "P-384", "dns": []string{"r1.example"}})
+		f.mustCall("issueCertificate", 1, object{"authority": firstID, "csr": nil, "serverKey": "P-384", "dns": []string{"app-r1.example"}})
 	})
 }
 
