@@ -106,15 +106,22 @@ func TestARefusalRecordsNoSecretThatItQuotes(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	const secret = "0123hidden456789abcdef"
-	forms := []string{`-----BEGIN EC PRIVATE KEY-----\n%s`, "https://chat.example/services/%s", "smtp://ada:%s@mail.example", "csmk_id_%s"}
+	forms := []string{"https://chat.example/services/%s", "smtp://ada:%s@mail.example", "csmk_id_%s"}
 	for _, form := range forms {
 		body := `{"keySha256": "` + fmt.Sprintf(form, secret) + `"}`
 		u.says(2, u.run("api", "POST", "/v1/tenants/default/certificates:revoke", "-d", body), secret)
 	}
+
+	// csm would not send a private key.
+	response, err := u.w.Client(&u.w.Ada).Post(u.w.Server.URL+"/v1/tenants/default/certificates:revoke", "application/json",
+		strings.NewReader(`{"keySha256": "-----BEGIN EC PRIVATE KEY-----\n`+secret+`"}`))
+	u.must(err)
+	u.must(response.Body.Close())
+
 	u.prints(2, "api POST /v1/system/users/csmk_id_"+secret+":setPassword -d {}")
 	u.sealAudit()
 	all := u.auditEntries("--action", "request.refuse")
-	if text := fmt.Sprintf("%+v", all); len(all) != len(forms)+1 || strings.Contains(text, "hidden") || !strings.Contains(text, "chat.example") {
+	if text := fmt.Sprintf("%+v", all); len(all) != len(forms)+2 || strings.Contains(text, "hidden") || !strings.Contains(text, "chat.example") {
 		t.Error(text)
 	}
 }
