@@ -9,4 +9,6 @@
 // The file beside a script holds the results of the release's own programs. To build those and record it, run:
 //
 //	go test -tags components -timeout 1h ./test/e2e/everyday -v -run Scripts -record
+//
+// Then delete the fields that depend on timing or on a second node, such as the conditions and verifiers of a node.
 package everyday
