@@ -202,7 +202,7 @@ func (d *demo) conclude(ctx context.Context) error {
 		d.say("It all stops now. `make run STAY=1` keeps it up, so that you can use these two:")
 	}
 	d.say("Browser: %s", link)
-	d.say("cqlsh:   %s db shell --passwords %s", csm, filepath.Join(d.shortcut, filepath.Base(d.PasswordFile())))
+	d.say("cqlsh:   %s db shell", csm)
 	return nil
 }
 

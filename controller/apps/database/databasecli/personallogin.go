@@ -2,8 +2,6 @@ package databasecli
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"os"
 	"os/signal"
 	"strings"
@@ -38,17 +36,22 @@ func (x cqlsh) withPersonalLogin() error {
 
 // fallBackToFile returns the refusal if it is a second person's, or the caller's own mistake.
 func (x cqlsh) fallBackToFile(refusal error) error {
+	f := fault.From(refusal)
 	file := migrationcli.PasswordsFile(resource.Last(x.cluster))
-	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
+	_, noFile := os.Stat(file)
+
+	switch f.Reason {
+	case "no-own-superuser", "database-not-connected", "not-allowed":
+	case "role-pending", "ring-unavailable", "ring-unreachable":
+		if noFile != nil {
+			return f.Do("try again, or name the passwords file with --passwords")
+		}
+	default:
 		return refusal
 	}
 
-	switch fault.From(refusal).Reason {
-	case "no-own-superuser", "database-not-connected", "not-allowed", "role-pending", "ring-unavailable", "ring-unreachable":
-		x.Say("using the superuser in %s: %s", file, ui.OneLine(fault.From(refusal).Message))
-		return x.withSavedPassword()
-	}
-	return refusal
+	x.Say("trying %s, because you get no personal login: %s", file, ui.OneLine(f.Message))
+	return x.withSavedPassword()
 }
 
 func endPersonalLogin(s *cli.Session, login api.PersonalLogin) {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
 )
 
 const shopRoles = `roles:
@@ -200,4 +202,15 @@ func TestABundleIsCreatedRenewedDownloadedAndRevoked(t *testing.T) {
 	if ring.has(role) {
 		t.Errorf("the ring still has the role %s", role)
 	}
+}
+
+func TestAnUnknownLoginIsConfirmedOnce(t *testing.T) {
+	t.Parallel()
+	u, _ := withDatabase(t)
+	unknown := map[string]database.Choice{"reporting": {IsUnconfirmed: true}}
+	u.must(u.w.Database.SetChoices(t.Context(), "tenants/default/clusters/prod", nil, unknown, "test"))
+
+	u.prints(4, "db confirm reporting mistyped", "mistyped")
+	u.prints(0, "db confirm reporting")
+	u.prints(4, "db confirm reporting", "no login that waits")
 }

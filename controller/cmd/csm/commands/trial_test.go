@@ -76,7 +76,7 @@ func TestTheShellLogsInWithASavedPassword(t *testing.T) {
 	u.prints(2, shell, "dev-passwords.json", "--role")
 	u.prints(2, shell+"--passwords ~/saved.json --role billing", "no password of billing")
 	u.prints(2, shell+"--passwords ~/saved.json --role=", "empty")
-	u.prints(2, shell+"--passwords ~/saved.json --ttl 2h", "only temporary access")
+	u.prints(2, shell+"--passwords ~/saved.json --ttl 2h", "cannot limit a saved password")
 	u.omits(shell+"--passwords ~/saved.json --dry-run", "password =")
 
 	u.prints(0, shell+"--passwords ~/saved.json", "username = admin", "password = first", "BEGIN CERTIFICATE", "PRIVATE KEY")
