@@ -9948,7 +9948,7 @@ components:
       additionalProperties: false
       properties:
         allowClients:
-          description: addresses or networks that do not block the next pass, or all
+          description: addresses or networks that do not block the next pass, all, or medusa
           examples:
             - - 10.1.0.0/16
           items:

@@ -230,7 +230,7 @@ func (c Connection) securingConditions() []health.Condition {
 	}
 	return []health.Condition{
 		securingOutdated.On(Name(c.Cluster), "%s", strings.Join(lacks, "; ")).Fix("run {} with the passwords file", "csm cluster secure "+id),
-		unknown.Fix("drop those that you do not know, and run {} for the others", "csm db confirm ROLE -c "+id),
+		unknown.Fix("drop those that you do not know, and run {} for the others", "csm db accept ROLE -c "+id),
 	}
 }
 

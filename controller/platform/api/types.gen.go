@@ -2463,7 +2463,7 @@ type MigrationPlan struct {
 }
 
 type MigrationResume struct {
-	AllowClients []string `json:"allowClients,omitzero"` // addresses or networks that do not block the next pass, or all
+	AllowClients []string `json:"allowClients,omitzero"` // addresses or networks that do not block the next pass, all, or medusa
 	Quiet        string   `json:"quiet,omitzero"`        // a shorter quiet period for the rest of the migration
 	Reason       string   `json:"reason"`
 	Restart      []string `json:"restart,omitzero"` // short names of nodes to restart once more

@@ -78,7 +78,7 @@ var ownWords = map[string]string{
 	"csm compliance":         "assess attest finding profile settings",
 	"csm compliance finding": "accept assign close remediate remediations reopen",
 	"csm context":            "use",
-	"csm db":                 "access apply change-passwords check connect disconnect grant observe review roles shell",
+	"csm db":                 "accept access apply change-passwords check connect disconnect grant observe review roles shell",
 	"csm db access":          "request",
 	"csm db observe":         "--for",
 	"csm db review":          "close keep",
@@ -137,7 +137,7 @@ const otherFlags = `
 	cql-user cqlsh cqlshrc critical crl cross csr csr-out csv data data-dir datacenter days deep delay delta description disallow
 	discard display-name dns domain dry-run due each email emergency end enforce entry event every everywhere evidence except
 	exclude exec expires-within expiry-thresholds explain fail-on fail-on-expiry fail-on-findings fail-on-unknown failure-budget fatal-only
-	filter fingerprint first first-nodes for-tenant force format found from gateway github-audience goal group group-by
+	filter fingerprint first first-nodes for-tenant force format found from gateway github-audience goal grant group group-by
 	hand-over helo host host-key http-port id id-token-file identity inhibit-any-policy inhibit-mapping insecure instance internode-port ip
 	ip-addresses issuer issuer-ca jmx jmx-app jmx-port jump jwks keep keep-audit keep-certificates keep-key key key-file key-format key-out key-password-file
 	key-protection key-uri keys keyspace kind known-hosts label level levels limit link log-format log-level management-port markdown max-cas

@@ -74,8 +74,9 @@ func (r *reader) followsRemedies() {
 	r.prints(r.admin, grant, 0, "on shop", "on stock")
 
 	// This ring's port requires a client certificate. Any of the cluster's CA will do.
-	r.admin.Run(r.t, `mkdir -p .cassandra; unzip -q first.zip cert key -d .cassandra
-		printf '[ssl]\nusercert = .cassandra/cert\nuserkey = .cassandra/key\n' > .cassandra/cqlshrc`)
+	r.admin.Run(r.t, `mkdir -p own; unzip -qj first.zip ca.crt cert key -d own; unzip -qjo first.zip python/sitecustomize.py
+		printf '%s\n' '[connection]' 'ssl = true' '[ssl]' 'certfile = own/ca.crt' 'usercert = own/cert' 'userkey = own/key' \
+			'[auth_provider]' 'module = pydoc' 'classname = importfile' 'path = sitecustomize.py' > cqlshrc`)
 	printed := manual.Read(r.t, "guides/database-roles.md").Section(r.t, "Without giving CSM the password").Blocks("sh")[0].Text
 	r.prints(r.withCqlsh(r.admin), strings.Replace(printed, "NODE", "-p cassandra "+r.Node.Address.String(), 1), 0, "ready")
 }

@@ -183,7 +183,7 @@ func TestOneMoreRunNarrowsAClusterOfTheReleaseUnderLoad(t *testing.T) {
 	s.may(s.Login(s.clientTLS(), l.Role, l.Password), createKeyspace("payroll"), `CREATE TABLE IF NOT EXISTS payroll.salaries (id int PRIMARY KEY)`,
 		`DROP ROLE IF EXISTS contractor`)
 	s.mayNot(app, readSalaries)
-	s.succeeds("db confirm dormant")
+	s.succeeds("db accept dormant")
 	s.awaitOutput("cluster get shop", "Secured")
 
 	if got := len(s.Restarts()) - restarts; got != 0 {

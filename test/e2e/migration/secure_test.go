@@ -27,8 +27,8 @@ const (
 func (s system) secured(flags ...string) (passwords map[string]string) {
 	s.t.Helper()
 	out, err := s.Secure(s.ctx, flags...).Wait()
-	if s.t.Log(out); err != nil || strings.Count(out, "every node refused") != 8 {
-		s.t.Fatalf("the command did not end with eight proofs: %v", err)
+	if s.t.Log(out); err != nil || strings.Count(out, "every node refused") != 9 {
+		s.t.Fatalf("the command did not end with nine proofs: %v", err)
 	}
 	passwords, err = s.SavedPasswords()
 	s.must(err)

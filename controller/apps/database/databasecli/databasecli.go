@@ -20,7 +20,7 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("db", "Give applications and people access to Cassandra, and review it",
 		connect(a), grant(a), revoke(a), shell(a), observe(a), migrationcli.ChangePasswords(a),
-		status(a), check(a), confirm(a), export(a), plan(a), apply(a), listRoles(a), access(a), review(a), disconnect(a))
+		status(a), check(a), accept(a), export(a), plan(a), apply(a), listRoles(a), access(a), review(a), disconnect(a))
 }
 
 // inCluster sets c to call do with the full name of the cluster that -c or the context names.
@@ -42,9 +42,9 @@ func status(a *cli.App) *cobra.Command {
 	})
 }
 
-func confirm(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "confirm ROLE...", Short: "Confirm logins that a secured cluster had, and that CSM does not know", Args: cobra.MinimumNArgs(1),
-		Long: "`csm db status` lists them. They keep their access either way; drop those that you do not know.", Example: "  csm db confirm reporting -c prod-eu"}
+func accept(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "accept ROLE...", Short: "Accept logins that a secured cluster had, and that CSM does not know", Args: cobra.MinimumNArgs(1),
+		Long: "`csm db status` lists them. They keep their access either way; drop those that you do not know.", Example: "  csm db accept reporting -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
 		return cli.PrintSend(s, op.ConfirmDatabaseLogins(cluster, api.ConfirmedLogins{Roles: args}), databaseView)
 	})

@@ -210,7 +210,7 @@ func TestAnUnknownLoginIsConfirmedOnce(t *testing.T) {
 	unknown := map[string]database.Choice{"reporting": {IsUnconfirmed: true}}
 	u.must(u.w.Database.SetChoices(t.Context(), "tenants/default/clusters/prod", nil, unknown, "test"))
 
-	u.prints(4, "db confirm reporting mistyped", "mistyped")
-	u.prints(0, "db confirm reporting")
-	u.prints(4, "db confirm reporting", "no login that waits")
+	u.prints(4, "db accept reporting mistyped", "mistyped")
+	u.prints(0, "db accept reporting")
+	u.prints(4, "db accept reporting", "no login that waits")
 }

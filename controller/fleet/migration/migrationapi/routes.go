@@ -83,7 +83,7 @@ type MigrationControl struct {
 // MigrationResume is the body of resume.
 type MigrationResume struct {
 	MigrationControl
-	AllowClients []string `json:"allowClients,omitempty" maxItems:"256" example:"10.1.0.0/16" doc:"addresses or networks that do not block the next pass, or all"`
+	AllowClients []string `json:"allowClients,omitempty" maxItems:"256" example:"10.1.0.0/16" doc:"addresses or networks that do not block the next pass, all, or medusa"`
 	Restart      []string `json:"restart,omitempty" maxItems:"1000" example:"n3" doc:"short names of nodes to restart once more"`
 	Quiet        string   `json:"quiet,omitempty" maxLength:"32" example:"2h" doc:"a shorter quiet period for the rest of the migration"`
 }

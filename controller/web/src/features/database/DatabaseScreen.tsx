@@ -56,7 +56,7 @@ function Connected({ database }: { database: Schemas['Database'] }) {
                 title={`Confirm the login ${role}`}
                 description="CSM stops reporting it."
                 body={() => ({ roles: [role] })}
-                command={() => cluster.command('confirm', role)}
+                command={() => cluster.command('accept', role)}
               />
             </Group>
           ))}
