@@ -13,6 +13,7 @@ import (
 
 // holdings are all places that store the subject of a user for more than the record.
 var holdings = person.Holdings{access.Holding, approval.Holding, bundle.Holding(database.End), report.Holding, holder.Holding,
+	database.Holding,
 	{Rename: person.RenameBy(
 		`UPDATE access_requests SET requester = ?2 WHERE requester = ?1`,
 		`UPDATE scans SET owner = ?2 WHERE owner = ?1`,

@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
@@ -17,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Bounds of a personal login's lifetime.
@@ -38,9 +41,9 @@ var notInRole = regexp.MustCompile(`[^a-z0-9]+`)
 
 // personalRole names the person for Cassandra's audit log. The random part keeps two shells apart, and any name from being used again.
 func personalRole(subject string) string {
-	_, person, _ := strings.Cut(strings.ToLower(subject), ":")
-	person = strings.Trim(notInRole.ReplaceAllString(clip.Bytes(person, 48), "_"), "_")
-	return strings.TrimPrefix(person+"_"+strings.ToLower(rand.Text()[:8]), "_")
+	_, name, _ := strings.Cut(strings.ToLower(subject), ":")
+	name = strings.Trim(notInRole.ReplaceAllString(clip.Bytes(name, 48), "_"), "_")
+	return strings.TrimPrefix(name+"_"+strings.ToLower(rand.Text()[:8]), "_")
 }
 
 // CheckPersonalLogin returns why CSM cannot give a personal login for this long. It changes nothing.
@@ -122,4 +125,37 @@ func (s *Service) EndPersonalLogin(ctx context.Context, cluster, name, actor str
 func (s *Service) recordMade(ctx context.Context, r Role, actual *roles.Ring) {
 	made := clip.Ellipsis(strings.Join(actual.MadeBy(r.Name), " "), maxProblem)
 	s.Events.Record(ctx, eventEndPersonal.On(r.FullName).With("role", r.Name).With("holder", r.Holder).With("made", made))
+}
+
+// Holding ends the personal logins of a user who is disabled or deleted.
+var Holding = person.Holding{
+	Rename: func(a *state.Apply, from, to string) error {
+		logins, err := personalLoginsOf(a.Context(), a.Querier(), from)
+		for _, r := range logins {
+			err = errors.Join(err, updateRole(a, r.FullName, `holder = ?`, to))
+		}
+		return err
+	},
+	Stop: func(a *state.Apply, subject string) error {
+		logins, err := personalLoginsOf(a.Context(), a.Querier(), subject)
+		for _, r := range logins {
+			err = errors.Join(err, End(a, resource.Parent(r.FullName), r.Name, "its user was disabled"))
+		}
+		return err
+	},
+	Describe: func(ctx context.Context, q state.Querier, subject, _ string) (lines []string, _ error) {
+		logins, err := personalLoginsOf(ctx, q, subject)
+		for _, r := range logins {
+			lines = append(lines, "the personal superuser "+r.FullName+" is dropped")
+		}
+		return lines, err
+	},
+}
+
+func personalLoginsOf(ctx context.Context, q state.Querier, subject string) ([]Role, error) {
+	if in, err := state.InForce(ctx, q, state.Release13); !in {
+		return nil, err
+	}
+	return state.Collect(ctx, q, scanRole, selectRoles+`state IN ('pending', 'active') AND source = ? AND holder = ? ORDER BY name`,
+		FromShell, subject)
 }

@@ -163,11 +163,15 @@ func (r *run) roleWork(f facts, logins RingLogins, actor string) (w RoleWork, er
 	}
 	asked := slices.ContainsFunc(r.advance(f), func(x Reason) bool { return x.Code == PasswordsNeeded })
 	finish := asked && s.Finishing
-	return RoleWork{Cluster: r.Spec.Cluster, Actor: actor, RingLogins: logins, Created: s.Created, Covered: s.Covered,
+	w = RoleWork{Cluster: r.Spec.Cluster, Actor: actor, RingLogins: logins, Created: s.Created, Covered: s.Covered,
 		Replicate: s.runs(StageReplication) && !s.RolesWritten, KeepAccess: s.runs(StagePermissions) && !s.Finishing,
-		Connect: !s.skips(StageLogins), Finish: finish, Retire: finish && s.runs(StageRetire),
-		OwnSuperuser: slices.Contains(r.Spec.Doors, StageOwnSuperuser), Review: slices.Contains(r.Spec.Doors, StageChosenAccess),
-		MakesSuperuser: s.runs(StageSuperuser), IsFirst: r.isFirstSecuring(), WasOpen: r.wasOpen(), RolesWritten: s.RolesWritten}, nil
+		Connect: !s.skips(StageLogins), Finish: finish, Retire: finish && s.runs(StageRetire), RolesWritten: s.RolesWritten,
+		OwnSuperuser: slices.Contains(r.Spec.Doors, StageOwnSuperuser), MakesSuperuser: s.runs(StageSuperuser)}
+
+	if !s.RolesFinished { // otherwise no later request would take back the grant on all keyspaces
+		w.Review, w.IsFirst, w.WasOpen = slices.Contains(r.Spec.Doors, StageChosenAccess), r.isFirstSecuring(), r.wasOpen()
+	}
+	return w, nil
 }
 
 func applyRoles(a *state.Apply, c *clusterv1.RecordMigrationRoles) (*clusterv1.MigrationReply, error) {

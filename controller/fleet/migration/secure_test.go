@@ -69,10 +69,13 @@ func TestAClientThatAvoidsTheCanaryHoldsTheOtherNodes(t *testing.T) {
 		t.Errorf("while a client uses cassandra: %+v, %v", w, err)
 	}
 	n1.clients, n2.accepts = sessions("shop", 2), tlschange.TryDefaultPassword
-	if w := r.answer(); !w.Retire || w.KeepAccess {
+	if w := r.answer(); !w.Retire || w.KeepAccess || !w.WasOpen {
 		t.Errorf("last work: %+v", w)
 	}
 	r.stuckAt("n2 has not refused the default password", "")
+	if w, err := r.sendLogins("ada"); err != nil || w.IsFirst || w.WasOpen {
+		t.Errorf("after the last work: got %+v and %v, want work that gives no application all keyspaces", w, err)
+	}
 	n2.accepts = ""
 	r.until(migration.Done)
 	if len(r.status().Secure.Proofs) != 4 || r.plan().Secure.SecuredBy != r.name {

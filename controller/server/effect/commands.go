@@ -127,15 +127,20 @@ func (g guard) effectsOf(ctx context.Context, command proto.Message) ([]effect, 
 	case *clusterv1.ExtendBundleVersion:
 		return always(plan.ReachData, tenantOf(c.Name), "bundle:renew"), nil
 	case *clusterv1.SetDatabaseRoles:
-		if slices.ContainsFunc(c.Changes, declaresSuperuser) {
-			return always(plan.ReachData, c.Cluster, "database:administer"), nil
-		}
-		declares := len(c.Groups) > 0 || slices.ContainsFunc(c.Changes, declaresRole)
-		return when(declares, plan.ReachData, c.Cluster, "database:apply databaseRole:create"), nil
+		return ofRoles(c), nil
 	case *clusterv1.UpdateDatabaseRole:
 		return always(plan.ReachData, c.Name, "databaseRole:update"), nil
 	}
 	return nil, nil
+}
+
+func ofRoles(c *clusterv1.SetDatabaseRoles) []effect {
+	if slices.ContainsFunc(c.Changes, declaresSuperuser) {
+		return always(plan.ReachData, c.Cluster, "database:administer")
+	}
+
+	declares := len(c.Groups) > 0 || slices.ContainsFunc(c.Changes, declaresRole)
+	return when(declares, plan.ReachData, c.Cluster, "database:apply databaseRole:create")
 }
 
 func declaresSuperuser(c *clusterv1.DatabaseRoleChange) bool {

@@ -35,6 +35,14 @@ type writer struct {
 	migration.RoleWork
 }
 
+// request is the work of one request in an open session. own are CSM's roles, and the first is that of the controllers.
+type request struct {
+	writer
+	*session
+	own     []database.OwnRole
+	choices map[string]database.Choice
+}
+
 func (w writer) run(ctx context.Context) (covered []string, err error) {
 	if err := checkLogins(w.New()); err != nil {
 		return nil, err
@@ -70,7 +78,7 @@ func (w writer) run(ctx context.Context) (covered []string, err error) {
 		}
 	}
 
-	r := &review{writer: w, session: s}
+	r := &request{writer: w, session: s}
 	if covered, err = r.writeRoles(ctx); err != nil {
 		return nil, err
 	}
@@ -102,7 +110,7 @@ func (w writer) sleep(ctx context.Context, d time.Duration) error {
 }
 
 // warnOfSuperusers names those that the plan could not read without a login.
-func (r *review) warnOfSuperusers() {
+func (r *request) warnOfSuperusers() {
 	isExpected := func(name string) bool {
 		return name == r.login.Role || name == tlschange.DefaultRole || len(r.own) > 0 && roles.IsOwnRole(r.own[0].Name, name)
 	}
@@ -168,7 +176,7 @@ func (w writer) ownRoles(ctx context.Context) ([]database.OwnRole, error) {
 	return own, nil
 }
 
-func (r *review) writeRoles(ctx context.Context) (covered []string, err error) {
+func (r *request) writeRoles(ctx context.Context) (covered []string, err error) {
 	if r.own, err = r.ownRoles(ctx); err != nil {
 		return nil, err
 	}
@@ -225,7 +233,7 @@ func (r row) insert(ctx context.Context, conn *ringdb.Conn, actual *roles.Ring) 
 }
 
 // finish logs in with the new superuser's password from the request, if it has one. That proves that a person holds it.
-func (r *review) finish(ctx context.Context) (err error) {
+func (r *request) finish(ctx context.Context) (err error) {
 	if !r.verified {
 		return fault.New(fault.Unavailable, "logins-off", "%s does not ask for a login yet", r.conn.Node.Address).
 			Do("try again when it has restarted")
@@ -261,7 +269,7 @@ func (r *review) finish(ctx context.Context) (err error) {
 	return r.db.MarkReviewed(ctx, r.Cluster, r.Actor)
 }
 
-func (r *review) becomeNewSuperuser(ctx context.Context) error {
+func (r *request) becomeNewSuperuser(ctx context.Context) error {
 	if r.Superuser == nil || r.Superuser == r.login {
 		return nil
 	}

@@ -151,8 +151,8 @@ func (s *api) ownApplications(ctx context.Context, tenant string) ([]*access.App
 	return own, nil
 }
 
-// restrict limits a request to the result of ownApplications. An application's certificate gets no name of a node, whoever
-// asks, because its owners could take its key or let it renew itself.
+// restrict limits a request to the result of ownApplications. An application's certificate gets no name of a node, from any
+// caller, because its owners could take its key or let it renew itself.
 func (s *api) restrict(ctx context.Context, r *issuance.Request, own []*access.Application, storeAs string) {
 	tenant := r.Tenant
 	if own == nil {

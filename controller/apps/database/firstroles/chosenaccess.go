@@ -29,14 +29,6 @@ const (
 	maxListed = 1000
 )
 
-// review is the stage chosen-access on one ring. own are CSM's roles, and the first is that of the controllers.
-type review struct {
-	writer
-	*session
-	own     []database.OwnRole
-	choices map[string]database.Choice
-}
-
 func listRoles(names []string) string {
 	quoted := make([]string, len(names))
 	for i, name := range names {
@@ -47,7 +39,7 @@ func listRoles(names []string) string {
 
 // disableStrangers comes before the canaries, which then find the clients of such a login. Its password and rights stay until the end,
 // so that --app can still keep it.
-func (r *review) disableStrangers(ctx context.Context) error {
+func (r *request) disableStrangers(ctx context.Context) error {
 	due, err := r.readCorrections(ctx)
 	if err != nil {
 		return err
@@ -66,7 +58,7 @@ func (r *review) disableStrangers(ctx context.Context) error {
 	return nil
 }
 
-func (r *review) readCorrections(ctx context.Context) (_ []correction, err error) {
+func (r *request) readCorrections(ctx context.Context) (_ []correction, err error) {
 	if r.actual, err = r.conn.Ring(ctx); err != nil {
 		return nil, fmt.Errorf("read the roles: %w", err)
 	}
@@ -86,7 +78,7 @@ func (r *review) readCorrections(ctx context.Context) (_ []correction, err error
 	return corrections(r.actual, allowedRoles(r.actual, r.own, r.choices, recorded), spared), nil
 }
 
-func (r *review) tell(ctx context.Context, names []string, format string) {
+func (r *request) tell(ctx context.Context, names []string, format string) {
 	if len(names) == 0 {
 		return
 	}
@@ -98,7 +90,7 @@ func (r *review) tell(ctx context.Context, names []string, format string) {
 }
 
 // complete runs when every node asks for logins.
-func (r *review) complete(ctx context.Context) error {
+func (r *request) complete(ctx context.Context) error {
 	recorded, err := r.db.Roles(ctx, r.Cluster)
 	if err != nil {
 		return fmt.Errorf("read the declared roles: %w", err)
@@ -117,7 +109,7 @@ func (r *review) complete(ctx context.Context) error {
 }
 
 // otherLogins returns the logins that are neither CSM's own nor declared.
-func (r *review) otherLogins(recorded []database.Role) []string {
+func (r *request) otherLogins(recorded []database.Role) []string {
 	isDeclared := map[string]bool{}
 	for _, role := range recorded {
 		isDeclared[role.Name] = role.State != database.Ended
@@ -129,7 +121,7 @@ func (r *review) otherLogins(recorded []database.Role) []string {
 }
 
 // listUnknown marks the logins of a ring that was secured earlier. They may be in use by now, so a person must decide.
-func (r *review) listUnknown(choices map[string]database.Choice, logins []string) {
+func (r *request) listUnknown(choices map[string]database.Choice, logins []string) {
 	if r.IsFirst {
 		return
 	}
@@ -147,7 +139,7 @@ func (r *review) listUnknown(choices map[string]database.Choice, logins []string
 }
 
 // choose stores the choices as edit leaves them.
-func (r *review) choose(ctx context.Context, edit func(map[string]database.Choice)) error {
+func (r *request) choose(ctx context.Context, edit func(map[string]database.Choice)) error {
 	after := maps.Clone(r.choices)
 	edit(after)
 	if err := r.db.SetChoices(ctx, r.Cluster, r.choices, after, r.Actor); err != nil {
@@ -158,7 +150,7 @@ func (r *review) choose(ctx context.Context, edit func(map[string]database.Choic
 }
 
 // narrow replaces the grant on all keyspaces by grants on each. It takes the first away only when every node's cache has the others.
-func (r *review) narrow(ctx context.Context, logins []string) error {
+func (r *request) narrow(ctx context.Context, logins []string) error {
 	logins = slices.DeleteFunc(slices.Clone(logins), func(name string) bool {
 		if c := r.choices[name]; r.WasOpen {
 			return c.PasswordHash == "" || c.Superuser
@@ -190,7 +182,7 @@ func (r *review) narrow(ctx context.Context, logins []string) error {
 }
 
 // grantByName returns when the last of the logins got its keyspaces.
-func (r *review) grantByName(ctx context.Context, logins []string) (last time.Time, err error) {
+func (r *request) grantByName(ctx context.Context, logins []string) (last time.Time, err error) {
 	var changed []string
 	for _, name := range logins {
 		want := lastingAccess(r.actual, name, r.choices[name].Keyspaces)
@@ -220,7 +212,7 @@ func (r *review) grantByName(ctx context.Context, logins []string) (last time.Ti
 }
 
 // awaitCaches returns when no node can act on what it had read before a time.
-func (r *review) awaitCaches(ctx context.Context, since time.Time) error {
+func (r *request) awaitCaches(ctx context.Context, since time.Time) error {
 	c, err := r.db.Connection(ctx, r.Cluster)
 	if err != nil {
 		return err
@@ -235,7 +227,7 @@ func (r *review) awaitCaches(ctx context.Context, since time.Time) error {
 }
 
 // endUnchosen returns only after a reading that shows nothing to correct.
-func (r *review) endUnchosen(ctx context.Context) error {
+func (r *request) endUnchosen(ctx context.Context) error {
 	var names []string
 	defer func() {
 		r.tell(ctx, slices.Compact(slices.Sorted(slices.Values(names))), "CSM has taken the access that no one had chosen from these roles: %s")
