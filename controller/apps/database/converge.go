@@ -159,7 +159,7 @@ func diff(actual *roles.Ring, all []Role) roles.Plan {
 			own := actual.PersonalLogin(r.desired, r.Live())
 			personal.Statements, personal.Problems = append(personal.Statements, own.Statements...), append(personal.Problems, own.Problems...)
 		case r.Live():
-			want = append(want, r.desired)
+			want = append(want, r.desiredIn(actual))
 		case !r.foreign(actual):
 			drop = append(drop, r.Name)
 		}

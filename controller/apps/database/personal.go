@@ -121,6 +121,11 @@ func (s *Service) EndPersonalLogin(ctx context.Context, cluster, name, actor str
 	return l, s.End(ctx, cluster, r.Name, "its shell has exited", actor)
 }
 
+// PersonalLogins returns the live ones of all clusters.
+func (s *Service) PersonalLogins(ctx context.Context) ([]Role, error) {
+	return s.roles(ctx, `state IN ('pending', 'active') AND source = ?`, FromShell)
+}
+
 // recordMade precedes DROP ROLE, which erases what a personal login has created.
 func (s *Service) recordMade(ctx context.Context, r Role, actual *roles.Ring) {
 	made := clip.Ellipsis(strings.Join(actual.MadeBy(r.Name), " "), maxProblem)

@@ -125,7 +125,7 @@ func newPlan(actual *roles.Ring, recorded []Role, file *roles.File, members map[
 	want, unchanged := d.want, d.unchanged
 	for _, r := range recorded {
 		if r.Live() && (r.Source == FromAPI || r.Source == FromBundle) {
-			want, unchanged = append(want, r.desired), append(unchanged, r)
+			want, unchanged = append(want, r.desiredIn(actual)), append(unchanged, r)
 		}
 	}
 	diff := roles.Diff(actual, want, d.drop)

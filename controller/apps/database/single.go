@@ -114,7 +114,7 @@ func (s *Service) checkRole(ctx context.Context, cluster string, spec roles.Spec
 		return want, err
 	}
 
-	want.DeclaresFunctions = before.DeclaresFunctions
+	want.FromSecuring = before.FromSecuring
 	if actual.HasSuperuser { // csm could revoke only a part
 		want.Narrowed = actual.NarrowedKeyspaces(before.Spec, want.Spec)
 	}

@@ -38,9 +38,15 @@ func (s *Service) OwnedRoles(ctx context.Context, cluster string) ([]Role, error
 	return append(recorded, c.undeclaredRoles(recorded)...), err
 }
 
-// OwnedRole is RoleByName that reads an undeclared role from the ring.
+// OwnedRole is RoleByName that reads from the ring which keyspaces a role from securing has.
 func (s *Service) OwnedRole(ctx context.Context, name string) (Role, error) {
 	r, notFound := s.RoleByName(ctx, name)
+	if notFound == nil && r.desired.FromSecuring && r.State == Active {
+		if actual, err := s.ReadRing(ctx, resource.Parent(name)); err == nil { // the record is true without the ring
+			r.Spec = actual.WithPresentKeyspaces(r.Spec)
+			r.desired.Spec = r.Spec
+		}
+	}
 	if !fault.Is(notFound, fault.NotFound) {
 		return r, notFound
 	}
@@ -66,7 +72,7 @@ func (s *Service) OwnedRole(ctx context.Context, name string) (Role, error) {
 	if r.Spec, err = actual.SpecOf(r.Name); err != nil {
 		return r, fmt.Errorf("read the role %s: %w", r.Name, err)
 	}
-	r.desired = roles.Role{Spec: r.Spec, DeclaresFunctions: true}
+	r.desired = roles.Role{Spec: r.Spec, FromSecuring: true}
 	return r, nil
 }
 
@@ -90,6 +96,14 @@ func (s *Service) Redeclare(ctx context.Context, cluster, role, actor string) er
 	}
 
 	// The ring has this access already, so the declaration gives nothing to approve.
-	change := &clusterv1.DatabaseRoleChange{Role: role, Source: FromAPI, Spec: encode(roles.Role{Spec: spec, DeclaresFunctions: true})}
+	change := &clusterv1.DatabaseRoleChange{Role: role, Source: FromAPI, Spec: encode(roles.Role{Spec: spec, FromSecuring: true})}
 	return s.change(approval.Exempt(ctx), cluster, actor, []*clusterv1.DatabaseRoleChange{change}, 0)
+}
+
+// desiredIn leaves out the dropped keyspaces of a role from securing, because no person has listed them.
+func (r Role) desiredIn(actual *roles.Ring) roles.Role {
+	if r.desired.FromSecuring {
+		r.desired.Spec = actual.WithoutDropped(r.desired.Spec)
+	}
+	return r.desired
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -57,7 +58,7 @@ func (d *draft) presentLogins() (logins, superusers []string, isWhole bool) {
 
 	for _, look := range d.clients().Looks {
 		for _, l := range look.Logins.GetRoles() {
-			if l.Role == tlschange.DefaultRole || slices.Contains(logins, l.Role) {
+			if isUsualRole(l.Role) || slices.Contains(logins, l.Role) {
 				continue
 			}
 			if logins = append(logins, l.Role); l.Superuser {
@@ -67,6 +68,11 @@ func (d *draft) presentLogins() (logins, superusers []string, isWhole bool) {
 		isWhole = isWhole || look.Logins != nil && !look.Logins.Truncated
 	}
 	return logins, superusers, isWhole
+}
+
+// isUsualRole judges by the name alone. A stranger's role with such a name loses its access too, and the command names it then.
+func isUsualRole(role string) bool {
+	return slices.Contains([]string{tlschange.DefaultRole, "csm", "csm_agents", "csm_superuser"}, role) || strings.HasPrefix(role, bundle.RolePrefix)
 }
 
 // unchosenLogins returns the logins that the run disables, unless the operator keeps them.

@@ -18,7 +18,7 @@ const readRolesFor = 10 * time.Second
 // RingRoles is what system_auth holds now.
 type RingRoles struct {
 	Names []string
-	// Logins have a password, and Superusers can log in. Neither includes cassandra, or a role that CSM keeps or has declared.
+	// Logins have a password, and Superusers can log in. Neither includes cassandra, or a role whose password CSM has made.
 	Logins, Superusers []string
 	// HasOwnSuperuser is true if CSM can log in as its own superuser. Without one, LacksOwnSuperuser is false if that was a choice.
 	HasOwnSuperuser, LacksOwnSuperuser, LacksChosenAccess bool

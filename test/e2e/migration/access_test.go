@@ -120,6 +120,13 @@ func TestOnlyChosenLoginsGetInAndEachToItsKeyspaces(t *testing.T) {
 		s.succeeds("db revoke --app orders --keyspace shop --yes")
 		s.mayNot(orders, readOrders)
 		s.mayNot(orders, `DROP KEYSPACE shop`)
+
+		// The role is declared now, and the ring goes on changing.
+		s.may(s.Login(s.clientTLS(), "orders", passwords["orders"]), createKeyspace("own"), `CREATE TABLE IF NOT EXISTS own.t (id int PRIMARY KEY)`,
+			`DROP KEYSPACE IF EXISTS late`)
+		s.run("db", "check")
+		s.succeeds("db revoke --app orders --keyspace own --yes")
+		s.mayNot(orders, `SELECT * FROM own.t`)
 		s.run("db", "check")
 
 		s.succeeds("db revoke --role prepared --yes")
@@ -144,6 +151,7 @@ func TestOnlyChosenLoginsGetInAndEachToItsKeyspaces(t *testing.T) {
 
 	t.Run("a lost file is replaced", func(t *testing.T) {
 		s := system{s.System, t, s.ctx}
+		s.succeeds("db change-passwords --yes --role idle") // the last command has written a file without the superuser
 		s.must(os.Remove(s.PasswordFile()))
 		s.succeeds("db change-passwords --yes")
 		replaced, err := s.SavedPasswords()

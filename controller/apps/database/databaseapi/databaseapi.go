@@ -3,6 +3,7 @@ package databaseapi
 
 import (
 	"context"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/prometheus/client_golang/prometheus"
@@ -29,18 +30,20 @@ type api struct {
 
 // Feature returns the routes, loops, conditions and metrics of database roles.
 func Feature(db *database.Service) feature.Feature {
+	s := &api{db: db}
 	return feature.Feature{
 		Permissions: permissions,
 		Events:      append([]events.Type{firstroles.EventUpdate, firstroles.EventCorrect}, database.Events...),
 		Routes: func(a *rest.API) {
-			s := api{a, db}
+			s.API = a
 			s.connectionRoutes()
 			s.loginRoutes()
 			s.planRoutes()
 			s.roleRoutes()
 			s.applicationRoutes()
 		},
-		Loops:      db.Loops(),
+		Loops: append(db.Loops(), feature.Loop{Name: "end the personal logins of former administrators", AfterRestore: feature.Live,
+			Leader: true, Every: 5 * time.Second, Run: s.endUnpermitted}),
 		Conditions: db.Conditions,
 		Metrics:    []feature.Metrics{metrics(db)},
 	}

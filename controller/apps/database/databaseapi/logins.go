@@ -2,6 +2,7 @@ package databaseapi
 
 import (
 	"context"
+	"errors"
 	"net/http"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
@@ -9,6 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // administer is the permission to become a superuser of a ring without knowing a password.
@@ -134,4 +137,20 @@ func (s api) createPersonalLogin(ctx context.Context, in *personalLoginRequest) 
 
 	l, err := s.db.CreatePersonalLogin(ctx, in.Name(), rest.PrincipalOf(ctx).Subject, lifetime, rest.Actor(ctx))
 	return &rest.Body[database.PersonalLogin]{Body: l}, err
+}
+
+// endUnpermitted ends each personal login whose holder could no longer get one, for whatever reason.
+func (s *api) endUnpermitted(ctx context.Context) error {
+	logins, err := s.db.PersonalLogins(ctx)
+	for _, l := range logins {
+		cluster := resource.Parent(l.FullName)
+		holder := s.OnBehalfOf(ctx, &rest.Principal{Subject: l.Holder, Stored: true}, "", "")
+
+		refusal := rest.Authorize(holder, administer, cluster)
+		if fault.Is(refusal, fault.Refused) {
+			refusal = s.db.End(ctx, cluster, l.Name, "its holder is no administrator any more", "system")
+		}
+		err = errors.Join(err, refusal)
+	}
+	return err
 }

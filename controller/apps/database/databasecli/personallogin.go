@@ -50,6 +50,10 @@ func (x cqlsh) fallBackToFile(refusal error) error {
 		return refusal
 	}
 
+	if x.Cmd.Flags().Changed("ttl") { // a saved password cannot honour it
+		return refusal
+	}
+
 	x.Say("trying %s, because you get no personal login: %s", file, ui.OneLine(f.Message))
 	return x.withSavedPassword()
 }

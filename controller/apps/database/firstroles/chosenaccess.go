@@ -166,6 +166,9 @@ func (r *request) narrow(ctx context.Context, logins []string) error {
 		return err
 	}
 
+	if r.actual, err = r.conn.Ring(ctx); err != nil {
+		return fmt.Errorf("read the new grants: %w", err)
+	}
 	for _, name := range logins {
 		c := correction{role: name, grants: grants{}}
 		for resource, broad := range excess(broadAccess(r.actual), lastingAccess(r.actual, name, r.choices[name].Keyspaces)) {

@@ -67,8 +67,9 @@ func withToolDefault(role string, named []string) []string {
 
 // hasBroadAccess recognises CSM's own grant. An administrator's GRANT ALL differs, because it includes AUTHORIZE.
 func hasBroadAccess(actual *roles.Ring, role string) bool {
-	held := actual.Permissions[role]["data"]
-	return len(missing(dataPermissions(&roles.Ring{}), held)) == 0 && !slices.Contains(held, "AUTHORIZE")
+	held := actual.Permissions[role]
+	onAnyVersion := broadAccess(&roles.Ring{})
+	return len(excess(onAnyVersion, held)) == 0 && !slices.Contains(held["data"], "AUTHORIZE")
 }
 
 // namedKeyspaces returns the keyspaces of each role. It refuses one that the ring lacks, which a typing error would give.

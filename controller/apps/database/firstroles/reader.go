@@ -54,7 +54,7 @@ func Reader(db *database.Service) migration.RoleReader {
 	}
 }
 
-// rolesOfCSM returns CSM's own roles, and those that it has a record of.
+// rolesOfCSM returns CSM's own roles, and those whose passwords it has made.
 func rolesOfCSM(ctx context.Context, db *database.Service, c database.Connection) (map[string]bool, error) {
 	recorded, err := db.Roles(ctx, c.Cluster)
 	if err != nil {
@@ -63,7 +63,7 @@ func rolesOfCSM(ctx context.Context, db *database.Service, c database.Connection
 
 	all := map[string]bool{c.Role: true, roles.AgentRole(c.Role): true, roles.SuperuserRole(c.Role): true}
 	for _, r := range recorded {
-		all[r.Name] = r.State != database.Ended
+		all[r.Name] = r.State != database.Ended && r.PasswordHash() != ""
 	}
 	return all, nil
 }

@@ -209,12 +209,12 @@ func (p *rowPlan) addNewApplication(l migration.RingLogin) error {
 	switch chosen := p.choices[l.Role].PasswordHash; {
 	case p.WasOpen && chosen != "":
 		p.addApplication(l.Role, chosen)
-	case !exists:
+	case p.WasOpen && hasPassword(p.actual, l):
+		p.addApplication(l.Role, present.PasswordHash)
+	case !exists, p.WasOpen && slices.Contains(p.Known, l.Role): // the file has the password that an earlier run gave it
 		hash, err := hashPassword(l.Password)
 		p.addApplication(l.Role, hash)
 		return err
-	case p.WasOpen && hasPassword(p.actual, l):
-		p.addApplication(l.Role, present.PasswordHash)
 	case p.WasOpen:
 		return fault.New(fault.Conflict, "role-exists", "the cluster has a role %q already, with a password that any client may have set", l.Role).
 			Do("if that login is yours, repeat the command with it in --app to keep it; otherwise drop it, or choose another name")
@@ -279,8 +279,13 @@ func (p *rowPlan) addExisting() error {
 
 		p.covered = append(p.covered, name)
 		needsGrants := !isSuperuser && !slices.Contains(p.Covered, name) && !isBundleOfLogin(p.actual, name)
-		if p.KeepAccess && needsGrants {
-			p.rows = append(p.rows, row{role: name, grants: p.firstAccess(name)})
+		if !p.KeepAccess || !needsGrants {
+			continue
+		}
+
+		p.rows = append(p.rows, row{role: name, grants: p.firstAccess(name)})
+		if p.Review && len(p.own) > 0 {
+			p.rows = append(p.rows, row{role: p.own[0].Name, grants: ownership(name)})
 		}
 	}
 

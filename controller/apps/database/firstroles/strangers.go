@@ -1,6 +1,7 @@
 package firstroles
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -17,7 +18,7 @@ import (
 // allowed is the most that a role may have. It is zero for a role that no one has chosen.
 type allowed struct {
 	login, superuser bool
-	// hash is empty if CSM does not know the role's password.
+	// hash is empty if the role may have no password.
 	hash                 string
 	memberOf, identities []string
 	grants               grants
@@ -43,7 +44,7 @@ func allowedRoles(actual *roles.Ring, own []database.OwnRole, choices map[string
 
 	for _, r := range recorded {
 		if r.Live() {
-			all[r.Name] = allowed{login: r.Login, hash: r.PasswordHash(), memberOf: r.MemberOf, identities: r.Identities,
+			all[r.Name] = allowed{login: r.Login, hash: cmp.Or(r.PasswordHash(), all[r.Name].hash), memberOf: r.MemberOf, identities: r.Identities,
 				grants: actual.Declared(r.Spec)}
 		}
 		if r.State != database.Ended {
@@ -64,8 +65,10 @@ func allowedRoles(actual *roles.Ring, own []database.OwnRole, choices map[string
 type correction struct {
 	role string
 	// disables takes the login and the status of a superuser. If hash is set, the role then gets its login again, as superuser says.
-	disables, superuser  bool
-	hash                 string
+	disables, superuser bool
+	hash                string
+	// clearsPassword keeps a password that any client could set from working when the role gets a login.
+	clearsPassword       bool
 	memberOf, identities []string
 	grants               grants
 }
@@ -94,7 +97,7 @@ func corrections(actual *roles.Ring, all map[string]allowed, spared string) (out
 				c.hash, c.superuser = may.hash, may.superuser
 			}
 		default:
-			c.disables = has.Superuser || has.Login && !may.login
+			c.disables, c.clearsPassword = has.Superuser || has.Login && !may.login, has.PasswordHash != ""
 		}
 
 		if c.changesLogin() || len(c.memberOf)+len(c.identities)+len(c.grants) > 0 {
@@ -104,13 +107,16 @@ func corrections(actual *roles.Ring, all map[string]allowed, spared string) (out
 	return out
 }
 
-func (c correction) changesLogin() bool { return c.disables || c.hash != "" }
+func (c correction) changesLogin() bool { return c.disables || c.clearsPassword || c.hash != "" }
 
 // write ends the login first. That leaves open sessions working, so the rights go too.
 func (c correction) write(ctx context.Context, conn *ringdb.Conn, actual *roles.Ring) error {
 	var steps []func() error
 	if c.disables {
 		steps = append(steps, func() error { return conn.DisableRole(ctx, c.role) })
+	}
+	if c.clearsPassword {
+		steps = append(steps, func() error { return conn.DeletePassword(ctx, c.role) })
 	}
 	if c.hash != "" {
 		steps = append(steps, func() error { return conn.InsertRole(ctx, c.role, c.hash, c.superuser) })

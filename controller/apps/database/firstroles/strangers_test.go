@@ -60,6 +60,21 @@ func TestAllAccessThatNoOneChoseIsTaken(t *testing.T) {
 	}
 }
 
+func TestADeclaredLoginKeepsOnlyAChosenPassword(t *testing.T) {
+	actual, choices := chosenRing()
+	actual.Roles["shop"] = roles.Actual{Login: true, PasswordHash: "theirs"}
+	delete(actual.Permissions, "shop")
+	recorded := []database.Role{{Spec: roles.Spec{Name: "shop", Login: true}, State: database.Active}}
+
+	for _, want := range []correction{{role: "shop", hash: "app"}, {role: "shop", clearsPassword: true}} {
+		got := corrections(actual, allowedRoles(actual, testOwn, choices, recorded), "")
+		if diff := cmp.Diff(fmt.Sprintf("%+v", []correction{want}), fmt.Sprintf("%+v", got)); diff != "" {
+			t.Errorf("with the choices %v (-want +got):\n%s", choices, diff)
+		}
+		delete(choices, "shop")
+	}
+}
+
 func TestAnApplicationGetsAStrangersPasswordOnlyIfTheOperatorKeepsIt(t *testing.T) {
 	actual, _ := chosenRing()
 	w := migration.RoleWork{WasOpen: true, IsFirst: true}

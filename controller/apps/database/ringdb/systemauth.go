@@ -65,6 +65,11 @@ func (c *Conn) DisableRole(ctx context.Context, role string) error {
 	return c.writeAuth(ctx, `UPDATE system_auth.roles SET can_login = false, is_superuser = false WHERE role = ?`, role)
 }
 
+// DeletePassword leaves a role without a password, so that none logs in as it.
+func (c *Conn) DeletePassword(ctx context.Context, role string) error {
+	return c.writeAuth(ctx, `DELETE salted_hash FROM system_auth.roles WHERE role = ?`, role)
+}
+
 // DeleteMembership is REVOKE parent FROM role, as rows.
 func (c *Conn) DeleteMembership(ctx context.Context, role, parent string) error {
 	if err := c.writeAuth(ctx, `UPDATE system_auth.roles SET member_of = member_of - ? WHERE role = ?`, []string{parent}, role); err != nil {

@@ -38,16 +38,28 @@ func (r *Ring) Export() (specs []Spec, omitted []RoleProblem, err error) {
 // SpecOf returns the declaration that a role of the ring meets. Unlike Export, it lists the keyspaces that the role has created.
 func (r *Ring) SpecOf(name string) (Spec, error) {
 	s, err := r.specOf(name, r.IdentitiesByRole()[name])
+	return r.WithPresentKeyspaces(s), err
+}
+
+// WithPresentKeyspaces returns a declaration with the keyspaces that its role has created, and without what has been dropped.
+func (r *Ring) WithPresentKeyspaces(s Spec) Spec {
+	s = r.WithoutDropped(s)
 	for _, keyspace := range r.ApplicationKeyspaces() {
 		for _, g := range []DataGrant{{Keyspace: keyspace}, {Keyspace: keyspace, Function: wildcard}} {
-			if g.Permissions = r.Permissions[name][g.resource()]; r.createdItself(name, g.resource()) {
+			if g.Permissions = r.Permissions[s.Name][g.resource()]; r.createdItself(s.Name, g.resource()) {
 				s.Grants = append(s.Grants, g)
 			}
 		}
 	}
 
 	s.Check(&config.Problems{}, "role") // for the normal form; a request that declares it reports problems
-	return s, err
+	return s
+}
+
+// WithoutDropped returns a declaration without the grants on what the ring no longer has.
+func (r *Ring) WithoutDropped(s Spec) Spec {
+	s.Grants = slices.DeleteFunc(slices.Clone(s.Grants), func(g DataGrant) bool { return !r.has(g) })
+	return s
 }
 
 func (r *Ring) specOf(name string, identities []string) (Spec, error) {

@@ -90,7 +90,7 @@ func (p *planner) revokePermissions(want []Role, declared map[string]map[string]
 // by hand in earlier releases.
 func (p *planner) revoke(r Role, extra []string, resource string) {
 	role := r.Name
-	isManaged := isData(resource) || p.managerMayPass(extra, resource) || r.DeclaresFunctions && p.superuserMayPass(resource)
+	isManaged := isData(resource) || p.managerMayPass(extra, resource) || r.FromSecuring && p.superuserMayPass(resource)
 
 	switch _, named := grantOn(resource); {
 	case len(extra) == 0:

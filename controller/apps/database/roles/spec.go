@@ -50,8 +50,9 @@ type Role struct {
 	Groups []string `json:"groups,omitempty"`
 	// Adopted is set if the ring had the role first. CSM need not own it while it is as declared.
 	Adopted bool `json:"adopted,omitempty"`
-	// DeclaresFunctions is set if the declaration began with all that the role had, so that no grant on functions is an older one by hand.
-	DeclaresFunctions bool `json:"declaresFunctions,omitempty"`
+	// FromSecuring is set if the declaration began with all that the role had. So no grant on functions is an older one by hand, and
+	// the keyspaces are not a list that a person keeps.
+	FromSecuring bool `json:"fromSecuring,omitempty"`
 	// Narrowed are the keyspaces on which the latest change took permissions. There the role and its logins also lose what they
 	// have as creators, which would undo that change.
 	Narrowed []string `json:"narrowed,omitempty"`

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 const shopRoles = `roles:
@@ -213,4 +215,22 @@ func TestAnUnknownLoginIsConfirmedOnce(t *testing.T) {
 	u.prints(4, "db accept reporting mistyped", "mistyped")
 	u.prints(0, "db accept reporting")
 	u.prints(4, "db accept reporting", "no login that waits")
+}
+
+func TestAPersonalLoginEndsWhenItsHolderIsNoAdministrator(t *testing.T) {
+	t.Parallel()
+	u, _ := withDatabase(t)
+	u.holding("ann", "administrator", "tenants/default")
+	u.holding("bob", "operator", "tenants/default")
+
+	const cluster = "tenants/default/clusters/prod"
+	for _, name := range []string{"ann", "bob"} {
+		login := &clusterv1.DatabaseRoleChange{Role: name + "_x", Source: database.FromShell, Holder: rest.CertificateSubject(name),
+			Spec: []byte(`{"role": "` + name + `_x", "login": true}`)}
+		u.w.Log.Must(t, &clusterv1.SetDatabaseRoles{Cluster: cluster, Changes: []*clusterv1.DatabaseRoleChange{login}})
+	}
+
+	u.w.StartLoop("end the personal logins of former administrators")
+	u.awaits("db roles bob_x", "no administrator any more")
+	u.omits("db roles ann_x", "no administrator any more")
 }

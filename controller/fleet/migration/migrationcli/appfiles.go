@@ -161,6 +161,10 @@ func (x *securing) addRoles(roles []string, plan *api.SecurePlan) error {
 	} else if plan.HasSuperuser {
 		superuser = nil
 	}
+	if superuser == nil && len(plan.Roles) == 0 {
+		return fault.New(fault.Unavailable, "ring-unreachable", "CSM cannot read the roles of %s now", resource.Last(x.cluster)).
+			Do("`csm db check` says why; or name the saved file with --passwords FILE")
+	}
 	if superuser == nil && !plan.HasSuperuser || stateOf(plan.Stages, "logins") != "done" {
 		return fault.New(fault.Refused, "nothing-to-do", "--app can add a role now only to a cluster with logins, and with a superuser's password").
 			Do("name the saved file with --passwords FILE, or see `csm db grant --help`")
@@ -194,6 +198,12 @@ func (x *securing) addRoles(roles []string, plan *api.SecurePlan) error {
 		return err
 	}
 	x.Say("saved the passwords of %s in %s", rolesOf(logins), x.file)
+
+	for _, role := range roles {
+		if has, _ := x.hasFile(role); has { // giveFile reports a failure
+			x.Say("warning: the files of the dropped role %q lack this access until you run `csm db apply -c %s`", role, resource.Last(x.cluster))
+		}
+	}
 	return nil
 }
 

@@ -29,7 +29,7 @@ type passwordChange struct {
 	passwords
 	cluster string
 	only    []string
-	// lostSuperuser is set if there is no file.
+	// lostSuperuser is set if the file is to get a superuser.
 	lostSuperuser string
 }
 
@@ -43,7 +43,7 @@ func ChangePasswords(a *cli.App) *cobra.Command {
 		Example: "  csm db change-passwords -c prod-eu\n  csm db change-passwords -c prod-eu --role admin --passwords vault/prod-eu.json"}
 	flags := c.Flags()
 	flags.StringVar(&x.file, "passwords", "", "file in which securing saved the passwords (default CLUSTER-passwords.json)")
-	flags.StringArrayVar(&x.only, "role", nil, "change only this role; repeat for more")
+	flags.StringArrayVar(&x.only, "role", nil, "change only this role, also one that the file lacks; repeat for more")
 	flags.StringVar(&x.current.Role, "superuser", "", "superuser that makes the change (default: the one in the file)")
 	flags.StringVar(&x.currentFile, "password-file", "", "file with its present password, if the cluster refuses the saved one")
 
@@ -109,55 +109,50 @@ func (x *passwordChange) readPresent() (logins []api.RingLogin, err error) {
 	if isStream(x.file) {
 		return nil, x.errUnusable(errors.New("it is a pipe, so the new passwords could not be saved"))
 	}
-	if x.saved, err = ReadPasswords(x.file); errors.Is(err, fs.ErrNotExist) {
-		return x.readLost()
-	} else if err != nil {
+	x.saved, err = ReadPasswords(x.file)
+	isLost := errors.Is(err, fs.ErrNotExist)
+	if err != nil && !isLost {
 		return nil, x.errUnusable(err)
 	}
 
-	logins = slices.Clone(x.saved.Applications)
-	if s := x.saved.Superuser; s != nil {
-		logins = append(logins, *s)
+	if len(x.only) == 0 {
+		logins = slices.Clone(x.saved.Applications)
+	}
+	superuser, err := x.readSuperuser(isLost || len(x.only) == 0)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, role := range x.only {
+		logins = append(logins, api.RingLogin{Role: role})
+	}
+	if needsOne := len(x.only) == 0 || isLost; needsOne && superuser != "" && !slices.Contains(x.only, superuser) {
+		logins = append(logins, api.RingLogin{Role: superuser})
+	}
+	return logins, nil
+}
+
+// readSuperuser returns the role that is the file's superuser, or is to become it. It leaves current without a password if CSM's own
+// superuser must make the change.
+func (x *passwordChange) readSuperuser(addsMissing bool) (role string, err error) {
+	switch s := x.saved.Superuser; {
+	case s != nil:
+		role = s.Role
 		if x.current.Role = cmp.Or(x.current.Role, s.Role); x.current.Role == s.Role {
 			x.current.Password = s.Password
 		}
+	case x.currentFile == "" && addsMissing:
+		x.lostSuperuser, err = x.findSuperuser()
+		return x.lostSuperuser, err
+	case x.currentFile == "":
+		return "", nil
 	}
+
 	x.current.Role = cmp.Or(x.current.Role, tlschange.DefaultRole)
 	if x.currentFile != "" || x.current.Password == "" {
-		if err := x.readCurrent(); err != nil {
-			return nil, err
-		}
+		err = x.readCurrent()
 	}
-
-	for _, role := range x.only {
-		if !slices.ContainsFunc(logins, func(l api.RingLogin) bool { return l.Role == role }) {
-			return nil, fault.New(fault.Invalid, "bad-passwords", "%s has no password of %.60q", x.file, role).Do("use one of: %s", rolesOf(logins))
-		}
-	}
-	return slices.DeleteFunc(logins, func(l api.RingLogin) bool { return len(x.only) > 0 && !slices.Contains(x.only, l.Role) }), nil
-}
-
-// readLost returns the logins for a file that is gone. An application may use its password, so it keeps that unless --role names it.
-func (x *passwordChange) readLost() (_ []api.RingLogin, err error) {
-	if x.lostSuperuser, err = x.findSuperuser(); err != nil {
-		return nil, err
-	}
-	x.Say("there is no file %s, so this command writes a new one", x.file)
-
-	if x.currentFile != "" {
-		x.current.Role = cmp.Or(x.current.Role, x.lostSuperuser)
-		if err := x.readCurrent(); err != nil {
-			return nil, err
-		}
-	}
-
-	logins := []api.RingLogin{{Role: x.lostSuperuser}}
-	for _, role := range x.only {
-		if role != x.lostSuperuser {
-			logins = append(logins, api.RingLogin{Role: role})
-		}
-	}
-	return logins, nil
+	return role, err
 }
 
 // findSuperuser returns the superuser of the lost file, unless --superuser names one.
@@ -178,7 +173,7 @@ func (x *passwordChange) findSuperuser() (string, error) {
 	if role := cmp.Or(NewSuperuser(migrations), "admin"); slices.Contains(d.Superusers, role) {
 		return role, nil
 	}
-	return "", fault.New(fault.Invalid, "bad-passwords", "there is no file %s, and CSM cannot tell which superuser it had", x.file).
+	return "", fault.New(fault.Invalid, "bad-passwords", "%s has no superuser's password, and CSM cannot tell whose it was", x.file).
 		Do("name the file with --passwords, or its superuser with --superuser")
 }
 

@@ -55,7 +55,7 @@ type passwords struct {
 
 func (p *passwords) addFlags(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringArrayVar(&p.apps, "app", nil, "give this application or tool a role and a file, or keep its existing login")
+	flags.StringArrayVar(&p.apps, "app", nil, "give this application or tool a role and a file; on a cluster without an authenticator, keep its login")
 	flags.StringArrayVar(&p.grantFlags, "grant", nil, "the only keyspaces of an application, as APP=KEYSPACE,...; CREATE lets it create its own, * is all")
 	flags.StringVar(&p.file, "passwords", "", "file for the new passwords (default CLUSTER-passwords.json)")
 	flags.StringVar(&p.newSuperuser, "new-superuser", "", "name of the new superuser (default admin)")

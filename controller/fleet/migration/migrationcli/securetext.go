@@ -308,7 +308,8 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 	if x.saved.Superuser != nil {
 		for _, role := range result.Roles {
 			if role != x.saved.Superuser.Role && !x.hasApp(role) {
-				out.add("%s lacks the password of %q. If it is lost, set a new one with ALTER ROLE.", x.file, role)
+				out.add("%s lacks the password of %q. To set a new one: %s", x.file, role,
+					shell.Join("csm", "db", "change-passwords", "-c", id, "--role", role))
 			}
 		}
 		if stateOf(result.Stages, "encryption") == "done" {
