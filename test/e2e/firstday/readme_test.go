@@ -87,8 +87,8 @@ func (m *machine) secureRunningCassandra(flags string) *terminal {
 func TestThreeCommandsSecureAStockCassandra(t *testing.T) {
 	m := newStockMachine(t, 1)
 	n := m.ring.Nodes[0]
-	if out := m.secureStockCassandra("").exits(0); strings.Count(out, "every node refused") != 8 {
-		t.Errorf("the command ends without four proofs:\n%s", out)
+	if out := m.secureStockCassandra("").exits(0); strings.Count(out, "every node refused") != 9 {
+		t.Errorf("the command ends without nine proofs:\n%s", out)
 	}
 	first := m.proved(n)
 	_, _, _, renew := readmeCommands(t)
