@@ -114,7 +114,7 @@ func init() {
 		warn:        (*draft).warnOfLogins,
 	}, {
 		name:        StagePermissions,
-		title:       "check permissions; applications keep their keyspaces",
+		title:       "check permissions; applications keep access to all keyspaces",
 		needs:       []string{StageCertificates, StageLogins},
 		set:         inLastPass(checkPermissions),
 		shownBy:     func(s settings) bool { return s.Access.Known() && s.Access.Authorizer != tlschange.NoPermissions },
