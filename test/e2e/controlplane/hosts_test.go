@@ -38,7 +38,12 @@ func TestControllersInHostsOfTheirOwnOutliveALostRegion(t *testing.T) {
 		if c == old {
 			continue
 		}
-		name, err := w.issue(t.Context(), c, request(t, c.Name+".example"))
+		csr := request(t, c.Name+".example")
+		name, err := w.issue(t.Context(), c, csr)
+		var unknown *controllers.Problem
+		if errors.As(err, &unknown) && unknown.Reason == "outcome-unknown" { // the write was on its way to the lost leader
+			name, err = w.issue(t.Context(), c, csr)
+		}
 		if err != nil {
 			t.Fatalf("%s has a majority and issues nothing: %v", c.Name, err)
 		}
