@@ -220,7 +220,7 @@ func upgrade(ctx context.Context, s *session, known schema, now time.Time) error
 	if newer := slices.DeleteFunc(slices.Clone(force), func(n int) bool { return slices.Contains(numbers, n) }); len(newer) > 0 {
 		return fault.New(fault.Refused, "schema-newer",
 			"a newer csm-controller changed the schema of the state (%v), this one does not know it", newer).
-			Do("start the csm-controller version that made it or a newer one, or remove this controller and let it join again")
+			Do("start the controller version that made it or a newer one, or remove this controller and let it join again")
 	}
 	if _, err := s.ExecContext(ctx, "BEGIN IMMEDIATE"); err != nil {
 		return err

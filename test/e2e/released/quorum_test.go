@@ -117,7 +117,7 @@ func (m *mixed) goesBack(c *controllers.Controller, before, after string, may bo
 		return
 	}
 	m.must(controllers.Eventually(m.t.Context(), patience, func() error {
-		if log := process.Tail(c.Log, 5); c.Running() || !strings.Contains(log, "start the csm-controller version that made it") {
+		if log := process.Tail(c.Log, 5); c.Running() || !strings.Contains(log, "controller version that made it") {
 			return fmt.Errorf("the program of the release was not refused, or not told why: %s", log)
 		}
 		return nil
