@@ -191,12 +191,27 @@ func (s *Service) inspectSecuring(ctx context.Context, cluster string, actual *r
 		return err
 	}
 	choices, err := s.Choices(ctx, cluster)
+	status.UnknownLogins = firstUnknown(choices, actual)
+	return err
+}
+
+// firstUnknown puts superusers first, so that a long list does not hide them.
+func firstUnknown(choices map[string]Choice, actual *roles.Ring) []UnknownLogin {
+	var superusers, others []UnknownLogin
 	for _, role := range slices.Sorted(maps.Keys(choices)) {
-		if choices[role].IsUnconfirmed && actual.Roles[role].Login && len(status.UnknownLogins) < maxUnknown {
-			status.UnknownLogins = append(status.UnknownLogins, UnknownLogin{role, actual.IsSuperuser(role)})
+		if !choices[role].IsUnconfirmed || !actual.Roles[role].Login {
+			continue
+		}
+
+		if actual.IsSuperuser(role) {
+			superusers = append(superusers, UnknownLogin{Role: role, Superuser: true})
+		} else {
+			others = append(others, UnknownLogin{Role: role})
 		}
 	}
-	return err
+
+	all := slices.Concat(superusers, others)
+	return all[:min(len(all), maxUnknown)]
 }
 
 // An UnknownLogin waits for an operator to confirm or drop it.
@@ -218,15 +233,17 @@ func (c Connection) securingConditions() []health.Condition {
 	for _, l := range c.Status.UnknownLogins {
 		name := fmt.Sprintf("%q", l.Role)
 		if l.Superuser {
-			logins = slices.Insert(logins, 0, name+" (superuser)")
-		} else {
-			logins = append(logins, name)
+			name += " (superuser)"
 		}
+		logins = append(logins, name)
 	}
 
 	id, unknown := resource.Last(c.Cluster), unknownLogins.On(Name(c.Cluster), "")
 	if len(logins) > 0 {
 		unknown.Message = "logins that no operator is known to have chosen: " + firstFew(logins)
+	}
+	if len(logins) == maxUnknown {
+		unknown.Message += "; others may appear as you confirm these"
 	}
 	return []health.Condition{
 		securingOutdated.On(Name(c.Cluster), "%s", strings.Join(lacks, "; ")).Fix("run {} with the passwords file", "csm cluster secure "+id),

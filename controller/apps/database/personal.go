@@ -132,7 +132,7 @@ func (s *Service) recordMade(ctx context.Context, r Role, actual *roles.Ring) {
 	s.Events.Record(ctx, eventEndPersonal.On(r.FullName).With("role", r.Name).With("holder", r.Holder).With("made", made))
 }
 
-// Holding ends the personal logins of a user who is disabled or deleted.
+// Holding ties personal logins to their user. They end when the user is disabled or deleted.
 var Holding = person.Holding{
 	Rename: func(a *state.Apply, from, to string) error {
 		logins, err := personalLoginsOf(a.Context(), a.Querier(), from)
