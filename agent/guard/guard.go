@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -99,7 +100,7 @@ func (g *Guard) End() { g.saved, g.problem = saved{}, "" }
 
 // Accept takes the controllers' target. It reports whether the list is another one now.
 func (g *Guard) Accept(uid string, target *agentv1.Target) (changed bool) {
-	before, t := g.Declared, target.GetProtection()
+	before, t := g.saved, target.GetProtection()
 	g.informed = true
 
 	switch declared := t.GetDeclareTime().AsTime(); {
@@ -112,7 +113,7 @@ func (g *Guard) Accept(uid string, target *agentv1.Target) (changed bool) {
 
 	g.Migrating = len(g.Required) > 0 && target.Migration != nil
 	g.save()
-	return !g.Declared.Equal(before)
+	return !g.Declared.Equal(before.Declared) || !slices.Equal(g.Required, before.Required)
 }
 
 // Observe takes a newly read cassandra.yaml, or nil.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/internal/cql"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -56,6 +57,8 @@ func (r *Round) Try(ctx context.Context, protection string) Outcome {
 		return r.tryOtherAddress(ctx)
 	case tlschange.JMXLogin:
 		return r.tryLocalJMX(ctx)
+	case tlschange.RestorePort: // sstableloader reads the file, and the protection internode-tls tries the port
+		return keptIf(r.OtherPorts.LegacyInternode == r.InternodePort().Port)
 	case tlschange.JMXClosed:
 		return r.tryJMX(ctx)
 	case tlschange.PostQuantum:
@@ -75,8 +78,17 @@ func (r *Round) Try(ctx context.Context, protection string) Outcome {
 		return r.tryLogin(ctx, r.Examined.cql.Result, tlschange.DefaultRole)
 	case protection == tlschange.PermissionsChecked:
 		return r.tryForbiddenQuery(ctx)
+	case protection == tlschange.LocalLogins:
+		return r.askAuthReads(ctx)
 	}
 	return Outcome{Detail: "this agent does not know how to try it"}
+}
+
+func keptIf(isKept bool) Outcome {
+	if isKept {
+		return kept
+	}
+	return lost
 }
 
 func (r *Round) probe(ctx context.Context, p cassandra.Port) probe.Result {
@@ -166,6 +178,29 @@ func (r *Round) tryForbiddenQuery(ctx context.Context) Outcome {
 		return lost
 	}
 	return Outcome{Detail: "the agent's role may read system_auth, so no query of it is refused"}
+}
+
+// askAuthReads asks the running node, because a real attempt would have to stop the other one.
+func (r *Round) askAuthReads(ctx context.Context) Outcome {
+	ctx, cancel := context.WithTimeout(ctx, 3*connectionTimeout)
+	defer cancel()
+
+	conn, err := r.Login(ctx)
+	if err != nil {
+		return Outcome{Detail: err.Error()}
+	}
+	defer conn.Close()
+
+	settings, err := conn.Settings(ctx)
+	if err != nil {
+		return Outcome{Detail: err.Error()}
+	}
+
+	level, isShown := settings[authreads.Key]
+	if !isShown {
+		return Outcome{Detail: "Cassandra does not show " + authreads.Key}
+	}
+	return keptIf(authreads.ReadsOneReplica(level))
 }
 
 func (r *Round) askAuditLog(ctx context.Context) Outcome {

@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // TemplateNode is the template of a node's certificate.
@@ -30,7 +31,10 @@ const TemplateNode = "node"
 // at once, and other reads must not time out behind them.
 const maxTargetReads = 4
 
-// Target reads the desired state of a node. recheck is when the target changes without a command (a freeze ends), or
+// recountEvery is how soon a node of a small data centre learns that a third has come. No command signals that.
+const recountEvery = time.Minute
+
+// Target reads the desired state of a node. recheck is when the target may change without a command (a freeze ends), or
 // zero. Callers must not modify the anchors, which all targets of a cluster share.
 func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, recheck time.Time, err error) {
 	select {
@@ -98,6 +102,11 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		t.Look = max(t.Look, t.Migration.GetLook())
 		if t.Protection, err = protection.TargetFor(ctx, q, cluster, node, f.clock.Now()); err != nil {
 			return nil, err
+		}
+		if slices.Contains(t.Protection.GetRequired(), tlschange.LocalLogins) {
+			if soon := f.clock.Now().Add(recountEvery); recheck.IsZero() || soon.Before(recheck) {
+				recheck = soon
+			}
 		}
 		if err := withholdAfterRestore(ctx, q, t); err != nil {
 			return nil, err

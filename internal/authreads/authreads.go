@@ -17,6 +17,9 @@ const (
 // SmallDatacenter is the most nodes of a data centre that gets OneReplica.
 const SmallDatacenter = 2
 
+// ReadsOneReplica reports whether one replica answers a read at this level.
+func ReadsOneReplica(level string) bool { return level == OneReplica || level == "ONE" }
+
 // Differ reports whether both levels are known and are not the same.
 //
 // Deprecated: tlschange.Options declares this key.

@@ -27,6 +27,8 @@ type Option struct {
 	wire   func(*agentv1.TLSSettings) *string
 }
 
+const shippedSSLStoragePort = "7001"
+
 // Options are in the order of their changes, which the hash of a plan covers.
 var Options = []Option{{
 	Key: "authenticator", IsClass: true, Protection: LoginsRequired,
@@ -46,7 +48,7 @@ var Options = []Option{{
 	field:   func(s *Settings) *string { return &s.Access.Authorizer },
 	wire:    func(p *agentv1.TLSSettings) *string { return &p.Authorizer },
 }, {
-	Key: "ssl_storage_port", Unset: "7001", Since: 10200, isPort: true,
+	Key: "ssl_storage_port", Unset: shippedSSLStoragePort, Since: 10200, isPort: true,
 	field: func(s *Settings) *string { return &s.SSLStoragePort },
 	wire:  func(p *agentv1.TLSSettings) *string { return &p.SslStoragePort },
 }}

@@ -3,6 +3,8 @@ package tlschange
 import (
 	"slices"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/internal/authreads"
 )
 
 // The protections that a cluster can be required to keep.
@@ -18,6 +20,9 @@ const (
 	Endpoints             = "endpoints"
 	JMXClosed             = "jmx"
 	PostQuantum           = "post-quantum"
+
+	// LocalLogins binds only the nodes of a small data centre; package authreads says why.
+	LocalLogins = "local-logins"
 	// These two are in system_auth, so no setting shows them.
 	NoDefaultPassword = "no-default-password"
 	RoleReplicas      = "role-replicas"
@@ -172,6 +177,22 @@ var AllProtections = []Protection{{
 	IsOptional: true, IsExtra: true, TryEvery: tryRarely,
 	has:   func(s Settings) (bool, bool) { return s.JVM.JMXLogin, true },
 	raise: func(s *Settings, _ Settings) { s.JVM.JMXLogin = true },
+}, {
+	Name: LocalLogins, Title: "logins with one of two nodes", Needs: LoginsRequired,
+	Loss: "needs both nodes of its data centre for a login", Proof: "in a small data centre reads roles from one replica",
+	IsOptional: true, IsExtra: true, TryEvery: tryRarely,
+	has: func(s Settings) (bool, bool) { // CSM leaves any other level to the operator
+		return s.AuthReads == authreads.OneReplica, s.AuthReads == authreads.OneReplica || s.AuthReads == authreads.Default
+	},
+	raise: func(s *Settings, _ Settings) { s.AuthReads = authreads.OneReplica },
+}, {
+	Name: RestorePort, Title: "a port for Medusa's restore", Needs: InternodeTLS,
+	Loss: "sends Medusa's restore to a closed port", Proof: "names its internode port as ssl_storage_port",
+	IsOptional: true, IsExtra: true, TryEvery: tryOften,
+	has: func(s Settings) (bool, bool) {
+		return s.SSLStoragePort != "" && s.SSLStoragePort != shippedSSLStoragePort, s.SSLStoragePort != ""
+	},
+	raise: func(s *Settings, model Settings) { s.SSLStoragePort = model.SSLStoragePort },
 }}
 
 // SettingProtections lists the protections that cassandra.yaml and EnvFile decide.

@@ -37,6 +37,7 @@ func TestEachProtectionIsDeclaredWhole(t *testing.T) {
 		}
 
 		model := Secured()
+		model.SSLStoragePort = "7000"
 		p.raise(&model, model)
 		if has, _ := Secured(p.Name).Raised([]string{p.Name}, model).Has(p.Name); !has {
 			t.Errorf("a repair does not bring back %s", p.Name)

@@ -18,6 +18,8 @@ const readRolesFor = 10 * time.Second
 // RingRoles is what system_auth holds now.
 type RingRoles struct {
 	Names []string
+	// Keyspaces are those that are not Cassandra's own.
+	Keyspaces []string
 	// Logins have a password, and Superusers can log in. Neither includes cassandra, or a role whose password CSM has made.
 	Logins, Superusers []string
 	// HasOwnSuperuser is true if CSM can log in as its own superuser. Without one, LacksOwnSuperuser is false if that was a choice.
@@ -160,14 +162,15 @@ func (d *draft) chooseOptionalStages() error {
 
 		obstacle := d.obstacleOf(x)
 		isUseless := x.concerns != nil && !slices.ContainsFunc(d.members, func(m *member) bool { return x.concerns(d.run, d.facts, m) != 0 })
+		isInPlace := isUseless && d.isRelease13 && x.isInPlace(d)
 		// The line for the hybrid group can be there without any effect.
 		has := x.shownBy != nil && d.allShow(x, 0) && (x.name != tlschange.PostQuantum || obstacle == "" || !d.cluster.HasLost(x.name))
 		// A ring that has only begun to use the peer CA must finish, or its nodes could not link.
 		hasBegun := x.name == tlschange.NodesOnly && !has && slices.ContainsFunc(d.members, usesPeerCA)
 
 		switch {
-		case slices.Contains(d.skip, x.name) && !hasBegun, isUseless && obstacle == "":
-		case has, obstacle == "" && (isAdded || hasBegun || d.requires(x.name) || x.isDefault(d)):
+		case slices.Contains(d.skip, x.name) && !hasBegun, isUseless && obstacle == "" && !isInPlace:
+		case has, isInPlace, obstacle == "" && (isAdded || hasBegun || d.requires(x.name) || x.isDefault(d)):
 			d.chosen = append(d.chosen, x.name)
 		case isAdded:
 			return fault.New(fault.Refused, "migration-blocked", "CSM cannot add %s", x.name).Do("%s", obstacle)

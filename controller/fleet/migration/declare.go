@@ -47,7 +47,11 @@ func (r *run) raise(a *state.Apply, names []string) error {
 // undone returns the protections that a rollback gives up.
 func (r *run) undone() (names []string) {
 	for _, m := range r.members {
-		names = append(names, m.Origin.Lacks(tlschange.SettingProtections)...)
+		lacked := m.Origin.Lacks(tlschange.SettingProtections)
+		if m.LocalLoginsFrom == 0 { // the run has not given it that level
+			lacked = protection.OutsideSmallDatacenters(lacked)
+		}
+		names = append(names, lacked...)
 	}
 	for i := range stages {
 		if x := &stages[i]; x.set == nil && r.adds(x) {

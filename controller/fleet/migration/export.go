@@ -49,7 +49,7 @@ func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (Secure
 	err = m.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		for i := range d.nodes {
 			n := &d.nodes[i]
-			want := cmp.Or(runningSettings(n), fileSettings(n), new(tlschange.Shipped())).Raised(d.required, d.facts.model)
+			want := cmp.Or(runningSettings(n), fileSettings(n), new(tlschange.Shipped())).Raised(d.requiredOf(n.Node), d.facts.model)
 			if !out.InForce {
 				want = target.withStages(want, cmp.Or(d.member(n.Node), &member{}), tlschange.Require)
 			}

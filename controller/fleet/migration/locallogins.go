@@ -16,6 +16,20 @@ func (f facts) isInSmallDatacenter(node string) bool {
 	return f.datacenterSizes[node] <= authreads.SmallDatacenter
 }
 
+// requiredOf returns the protections that bind one node.
+func (f facts) requiredOf(node string) []string {
+	if f.isInSmallDatacenter(node) {
+		return f.required
+	}
+	return protection.OutsideSmallDatacenters(f.required)
+}
+
+func (d *draft) hasLocalLogins() bool {
+	return slices.ContainsFunc(d.members, func(m *member) bool {
+		return d.isInSmallDatacenter(m.node) && m.Origin.AuthReads == authreads.OneReplica
+	})
+}
+
 // inheritAuthReads gives a new or weakened node of a small data centre the level that the cluster was secured with.
 func (f facts) inheritAuthReads(node string, s tlschange.Settings) tlschange.Settings {
 	if f.isInSmallDatacenter(node) {

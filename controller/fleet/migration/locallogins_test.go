@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/authreads"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -84,6 +85,44 @@ func TestOnlySmallDatacentersReadOneReplica(t *testing.T) {
 		if got := target.Protection.Model.AuthReads; got != want {
 			t.Errorf("a new node of %s: got %q, want %q", datacenter, got, want)
 		}
+	}
+}
+
+// bindsLocalLogins returns the nodes whose agents are told to keep that protection.
+func (r *ring) bindsLocalLogins() (ids []string) {
+	r.t.Helper()
+	for _, n := range r.nodes {
+		target, _, err := r.w.Fleet.Target(r.t.Context(), n.Node)
+		r.must(err)
+		if slices.Contains(target.Protection.Required, tlschange.LocalLogins) {
+			ids = append(ids, resource.Last(n.Node))
+		}
+	}
+	return ids
+}
+
+func TestLocalLoginsBindADatacenterOnlyWhileItIsSmall(t *testing.T) {
+	r := inDatacenters(t, stock, quorum, "dc1", "dc1", "dc1", "dc2", "dc2")
+	r.secureAll()
+	if got, want := r.bindsLocalLogins(), []string{"n4", "n5"}; !slices.Equal(got, want) {
+		t.Errorf("bound nodes: got %q, want %q", got, want)
+	}
+	if got := r.plan().Secure.Restarts; got != 0 {
+		t.Errorf("restarts of a further run: got %d, want none for the nodes of dc1", got)
+	}
+
+	r.join(stock).Instance.Datacenter = "dc2"
+	r.turn()
+	if got := r.bindsLocalLogins(); len(got) > 0 {
+		t.Errorf("bound nodes after a third has joined dc2: got %q, want none", got)
+	}
+}
+
+func TestALevelThatTheRingHasAlreadyBecomesAProtection(t *testing.T) {
+	r := inDatacenters(t, stock, one, "dc1", "dc1")
+	r.secureAll()
+	if got := r.bindsLocalLogins(); len(got) != 2 {
+		t.Errorf("bound nodes: got %q, want both", got)
 	}
 }
 

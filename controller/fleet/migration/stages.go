@@ -18,7 +18,7 @@ const (
 	StageAudit        = "audit"
 	StageRetire       = "retire"
 	StageEndpoints    = tlschange.Endpoints
-	StageLocalLogins  = "local-logins"
+	StageLocalLogins  = tlschange.LocalLogins
 	StageOwnSuperuser = "csm-superuser"
 	StageChosenAccess = "chosen-access"
 
@@ -47,6 +47,8 @@ type stage struct {
 	// concerns is nil if the stage is for all members. It returns the first level with the stage, or 0, and from is where that is stored.
 	concerns func(*run, facts, *member) int
 	from     func(*member) *int
+	// isInPlace reports whether a ring that the stage does not concern has its result, and so must keep it.
+	isInPlace func(*draft) bool
 	// set returns s with the stage's settings at a level, and shownBy reports whether s has the result. Both are nil for a
 	// result in system_auth.
 	set     func(r *run, s settings, level int) settings
@@ -216,10 +218,12 @@ func init() {
 		isRare:    true,
 		concerns:  (*run).localLoginsFrom,
 		from:      func(m *member) *int { return &m.LocalLoginsFrom },
+		isInPlace: (*draft).hasLocalLogins,
 		set: func(_ *run, s settings, _ int) settings {
 			s.AuthReads = authreads.OneReplica
 			return s
 		},
+		protections: []string{tlschange.LocalLogins},
 	}, {
 		name:      tlschange.RestorePort,
 		title:     "set ssl_storage_port to the internode port, for Medusa's restore by sstableloader",
@@ -228,10 +232,12 @@ func init() {
 		isRare:    true,
 		concerns:  (*run).restorePortFrom,
 		from:      func(m *member) *int { return &m.RestorePortFrom },
+		isInPlace: (*draft).hasRestorePort,
 		set: func(r *run, s settings, _ int) settings {
 			s.SSLStoragePort = r.Secure.StoragePort
 			return s
 		},
+		protections: []string{tlschange.RestorePort},
 	}}
 }
 

@@ -68,6 +68,12 @@ func (d *draft) whyNoRestorePort() string {
 	return ""
 }
 
+func (d *draft) hasRestorePort() bool {
+	lacks := func(m *member) bool { return m.Origin.SSLStoragePort != d.storagePort() }
+	isShipped := d.storagePort() == tlschange.Shipped().SSLStoragePort // then no line can be lost
+	return !isShipped && !slices.ContainsFunc(d.members, lacks)
+}
+
 // lacksRestorePort reports whether a node will still have another ssl_storage_port after the run, or an unknown one.
 func (d *draft) lacksRestorePort() bool {
 	if d.Secure.skips(StageEncryption) {

@@ -1,6 +1,7 @@
 package migration_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -34,6 +35,9 @@ func TestTheRestorePortSharesTheLastPassAndGoesBack(t *testing.T) {
 	r.until(migration.Done)
 	r.restarted("n1 n2 n3 n1 n2 n3 n1 n2 n3")
 	r.allRun(want)
+	if got := r.protections().Required(); !slices.Contains(got, tlschange.RestorePort) {
+		t.Errorf("required: got %q, want restore-port too", got)
+	}
 
 	r.must(r.set(migration.Back, nil, nil))
 	r.until(migration.RolledBack)

@@ -28,11 +28,11 @@ func (r *run) markWeakened(f facts) {
 			continue
 		}
 
-		running := cmp.Or(runningSettings(f.node(m.node)), file)
+		running, required := cmp.Or(runningSettings(f.node(m.node)), file), f.requiredOf(m.node)
 		switch {
-		case len(file.Lacks(f.required)) > 0:
-			m.Origin, m.Done = f.inheritAuthReads(m.node, running.Raised(f.required, f.model)), false
-		case len(running.Lacks(f.required)) > 0: // the file was repaired too late
+		case len(file.Lacks(required)) > 0:
+			m.Origin, m.Done = f.inheritAuthReads(m.node, running.Raised(required, f.model)), false
+		case len(running.Lacks(required)) > 0: // the file was repaired too late
 			m.Done = false
 		}
 		m.Weakened = !m.Done
@@ -111,7 +111,7 @@ func (r *run) weakeningReasons(f facts, m *member) []Reason {
 
 	id := resource.Last(r.Spec.Cluster)
 
-	lost, remedy := file.Lacks(f.required), "run `csm protection repair "+id+"`; if you mean it, see `csm protection lower --help`"
+	lost, remedy := file.Lacks(f.requiredOf(m.node)), "run `csm protection repair "+id+"`; if you mean it, see `csm protection lower --help`"
 	if len(lost) == 0 && r.Spec.Goal == Restart {
 		lost, remedy = file.Lacks(f.cluster.InForce(m.Origin.Protections())), "undo the edit; if you mean it, abort this migration and plan again"
 	}

@@ -175,6 +175,9 @@ func (n Node) obeys(d Declared) (required []string, model tlschange.Settings) {
 	if later := n.laterList(d); len(later) > 0 {
 		return Effective(later), usual
 	}
+	if d.Requires(tlschange.LocalLogins) && n.isExempt(tlschange.LocalLogins) {
+		return OutsideSmallDatacenters(d.Required), d.Model
+	}
 	return d.Required, d.Model
 }
 
@@ -198,6 +201,9 @@ func (n Node) proof(name string) *agentv1.ProtectionProof {
 // has reports whether the running node had a protection at its last report. An attempt outweighs the settings, because nodetool
 // can turn the audit log on and off.
 func (n Node) has(name string) (has, known bool) {
+	if n.isExempt(name) {
+		return true, true
+	}
 	if result := n.proof(name).GetResult(); result != agentv1.ProtectionResult_PROTECTION_RESULT_UNSPECIFIED {
 		return result == agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, true
 	}

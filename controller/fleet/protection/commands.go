@@ -75,7 +75,7 @@ func (c Cluster) keepable(asked []string) ([]string, error) {
 			return nil, fault.New(fault.Refused, "settings-unknown", "the settings that %s runs with are unknown", n.id()).
 				Do("start its agent and Cassandra; if cassandra.yaml is newer than the process, restart Cassandra")
 		case i == 0:
-			present = c.InForce(running.Protections())
+			present = c.InForce(running.WithoutAddedOptions().Protections()) // as in strongest
 		default:
 			present = without(present, without(present, running.Protections()))
 		}

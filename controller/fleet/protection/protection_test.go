@@ -147,6 +147,24 @@ func TestAnExtraIsShownAndAwaitedOnlyWhereItIsRequiredAndKnown(t *testing.T) {
 	}
 }
 
+func TestLocalLoginsAreLostOnlyOnANodeThatTheyBind(t *testing.T) {
+	c := sound()
+	c.Declared.Required = append(c.Declared.Required, tlschange.LocalLogins)
+	for _, n := range c.Nodes {
+		n.Facts.Doors.Doors = []*agentv1.Door{{Name: tlschange.Endpoints}}
+		n.lose(tlschange.LocalLogins)
+	}
+	if got := c.Status().Conditions; len(got) > 0 {
+		t.Errorf("got %v, want no condition in a large data centre", got)
+	}
+
+	c.Nodes[1].Facts.Guard.Required = c.Declared.Required
+	got := c.Status().Conditions
+	if len(got) != 1 || got[0].Type != protectionLost.Type {
+		t.Errorf("got %v, want the loss on n2", got)
+	}
+}
+
 func TestTheExtrasWaitForTheFinalizedUpgrade(t *testing.T) {
 	names := []string{tlschange.InternodeTLS, tlschange.Endpoints, tlschange.JMXLogin}
 	before, after := Cluster{isBefore13: true}, Cluster{}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -13,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/internal/authreads"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 var loginsNeedBoth = health.Define(health.Kind{Type: "logins-need-both-nodes", Scope: health.Cluster, Severity: health.Warning,
@@ -21,8 +24,7 @@ var loginsNeedBoth = health.Define(health.Kind{Type: "logins-need-both-nodes", S
 
 // LoginsNeedQuorum reports whether a Cassandra of this version needs more than one replica to answer a login.
 func LoginsNeedQuorum(level, version string) bool {
-	level = ring.RoleReadLevel(level, version)
-	return level != authreads.OneReplica && level != "ONE"
+	return !authreads.ReadsOneReplica(ring.RoleReadLevel(level, version))
 }
 
 // DatacenterSizes returns, for each node, the number of nodes in its data centre.
@@ -40,6 +42,9 @@ func (c Cluster) loginConditions() []health.Condition {
 		if n.DatacenterSize != 2 {
 			return false
 		}
+		if n.isToldLocalLogins() { // its loss has a condition of its own
+			return false
+		}
 		s := n.running()
 		return s != nil && s.HasLogins() && LoginsNeedQuorum(s.AuthReads, n.Version)
 	})
@@ -55,21 +60,36 @@ func (c Cluster) loginConditions() []health.Condition {
 	return []health.Condition{condition.Fix("{} ends that with one rolling restart", "csm cluster secure "+resource.Last(c.Name)+" --add local-logins")}
 }
 
-// TargetFor returns what one node's agent is told. Only a node that has yet to start in a small data centre inherits the level at
-// which the others read roles. A third node must not: it would refuse logins until its new replica is repaired.
+// isToldLocalLogins reports whether TargetFor has bound the node, and its agent has answered.
+func (n Node) isToldLocalLogins() bool {
+	return slices.Contains(n.Facts.GetGuard().GetRequired(), tlschange.LocalLogins)
+}
+
+// isExempt reports whether a protection of the cluster does not bind this node.
+func (n Node) isExempt(name string) bool {
+	return name == tlschange.LocalLogins && !n.isToldLocalLogins()
+}
+
+// OutsideSmallDatacenters returns the protections that bind a node of a larger data centre.
+func OutsideSmallDatacenters(required []string) []string {
+	return without(required, []string{tlschange.LocalLogins})
+}
+
+// TargetFor returns what one node's agent is told. Only a node of a small data centre gets the level at which the others there read
+// roles. A third node must not: it would refuse logins until its new replica is repaired.
 func TargetFor(ctx context.Context, q state.Querier, cluster, node string, now time.Time) (*agentv1.ProtectionTarget, error) {
 	declared, err := Read(ctx, q, cluster)
 	if err != nil || declared.Model.AuthReads != authreads.OneReplica {
 		return declared.Target(), err
 	}
 
-	var isRunning bool
-	if err := q.QueryRowContext(ctx, `SELECT running FROM nodes WHERE name = ?`, node).Scan(&isRunning); err != nil {
+	own, err := readNode(ctx, q, node)
+	if err != nil {
 		return nil, fmt.Errorf("read the state of %s: %w", node, err)
 	}
 
 	var c Cluster
-	if !isRunning { // so that a change in a large ring does not read all nodes for each
+	if own.mayGetLocalLogins(declared) { // so that a change in a large ring does not read all nodes for each
 		if c, err = ReadCluster(ctx, q, cluster, now); err != nil {
 			return nil, err
 		}
@@ -77,7 +97,29 @@ func TargetFor(ctx context.Context, q state.Querier, cluster, node string, now t
 
 	inherits := func(n Node) bool { return n.Name == node && n.DatacenterSize <= authreads.SmallDatacenter }
 	if !slices.ContainsFunc(c.Nodes, inherits) {
-		declared.Model.AuthReads = ""
+		declared.Required, declared.Model.AuthReads = OutsideSmallDatacenters(declared.Required), ""
 	}
 	return declared.Target(), nil
+}
+
+// mayGetLocalLogins is true for a node that has yet to start, and for one that has a level to keep.
+func (n Node) mayGetLocalLogins(d Declared) bool {
+	if !n.Running {
+		return true
+	}
+
+	hasLevel := n.Facts.GetFile().GetAuthReads() == authreads.OneReplica
+	return d.Requires(tlschange.LocalLogins) && (hasLevel || n.isToldLocalLogins())
+}
+
+func readNode(ctx context.Context, q state.Querier, name string) (Node, error) {
+	n, instance := Node{Name: name}, &agentv1.InstanceFacts{}
+	var encoded []byte
+	if err := q.QueryRowContext(ctx, `SELECT running, instance FROM nodes WHERE name = ?`, name).Scan(&n.Running, &encoded); err != nil {
+		return n, err
+	}
+
+	err := proto.Unmarshal(encoded, instance)
+	n.Facts = instance.Migration
+	return n, err
 }

@@ -73,9 +73,13 @@ func (c Cluster) Status() ClusterProtections {
 	return s
 }
 
-// Protections returns the state of each protection. An extra counts only where it is required.
+// Protections returns the state of each protection. An extra counts only where it is required, and binds a node.
 func (c Cluster) Protections() (out []Protection) {
 	required := c.Required()
+	if !slices.ContainsFunc(c.Nodes, Node.isToldLocalLogins) {
+		required = OutsideSmallDatacenters(required)
+	}
+
 	for i, r := range rules {
 		if isRequired := slices.Contains(required, r.Name); isRequired || !r.IsExtra {
 			out = append(out, c.judge(i, isRequired))
@@ -156,6 +160,10 @@ func (c Cluster) oldestAttempt(ruleIndex int) (oldest time.Time, untested string
 	tooOld := c.Now.Add(-proofValidFor)
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
+		if n.isExempt(rules[ruleIndex].Name) {
+			continue
+		}
+
 		t := n.findingOn(ruleIndex).attempt
 		if t.IsZero() || t.Before(tooOld) {
 			return time.Time{}, n.id() + ": " + n.whyUntested(rules[ruleIndex].Name, c.Now)
@@ -175,7 +183,8 @@ func (n Node) owesProofs(required []string, request uint64) bool {
 	}
 
 	isMissing := func(r tlschange.Protection) bool {
-		return r.Proof != "" && slices.Contains(required, r.Name) && n.canTry(r.Name) && n.proof(r.Name) == nil
+		isBound := slices.Contains(required, r.Name) && !n.isExempt(r.Name)
+		return r.Proof != "" && isBound && n.canTry(r.Name) && n.proof(r.Name) == nil
 	}
 	return answer.Prove < request || slices.ContainsFunc(rules, isMissing)
 }
