@@ -18526,6 +18526,13 @@ components:
           type:
             - array
             - "null"
+        keyspaces:
+          description: those of applications, and system_auth; absent unless CSM knows all
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         notes:
           description: side effects that need no decision
           items:

@@ -24,6 +24,7 @@ type SecurePlan struct {
 	Roles     []string         `json:"roles,omitempty" doc:"the roles that the ring has, if CSM can read them"`
 	HostNames []AddedHostNames `json:"hostNames,omitempty" doc:"add these to the names of the nodes before the start"`
 
+	Keyspaces    []string `json:"keyspaces,omitempty" doc:"those of applications, and system_auth; absent unless CSM knows all"`
 	Unchosen     []string `json:"unchosen,omitempty" doc:"the logins that lose their access, unless setLogins keeps them"`
 	HasSuperuser bool     `json:"hasSuperuser,omitempty" doc:"CSM has its own superuser on the ring, so the run needs no password"`
 	Applications []string `json:"applications,omitempty" example:"medusa" doc:"tools that CSM has found; give each a login and a bundle"`
@@ -145,8 +146,10 @@ func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
 		Notes: a.notes, Clients: []SecureClient{}, HostNames: d.addedHostNames(), isIncomplete: len(blindNodes(d.facts, true)) > 0}
 	v.brief, v.Applications = len(d.briefClients()), d.foundApplications()
 	v.CanSkip, v.CanAdd = stageNames(func(*stage) bool { return true }), stageNames((*stage).canBeAdded)
+	v.Keyspaces = d.picture.Names
 	if d.roles != nil {
 		v.Roles, v.HasSuperuser = d.roles.Names, d.roles.HasOwnSuperuser
+		v.Keyspaces = append(slices.Clone(d.roles.Keyspaces), topology.AuthKeyspace)
 	}
 	v.Unchosen = d.unchosenLogins()
 

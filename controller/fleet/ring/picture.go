@@ -26,6 +26,8 @@ type Picture struct {
 	topology.Ring
 	// Disputed names the keyspaces that agents report with different replication. The ring has each of their versions.
 	Disputed []string
+	// Names has all keyspaces that the agents report. It is nil if they have left any out.
+	Names []string
 
 	roster roster
 	// summary is set if the decisions of release 1.1 apply.
@@ -156,7 +158,7 @@ func (p Peer) member() topology.Member {
 // addKeyspaces takes each version of a keyspace that a recent report has, because a member may have read them before a change.
 func (p *Picture) addKeyspaces(cluster string, reports []healthReport, now time.Time) {
 	unknown, isRead := whyNoKeyspaces(cluster, reports), map[[sha256.Size]byte]bool{}
-	versions := map[string]string{}
+	versions, isWhole := map[string]string{}, true
 
 	for _, t := range reports {
 		list := t.facts.GetKeyspaces()
@@ -180,11 +182,14 @@ func (p *Picture) addKeyspaces(cluster string, reports []healthReport, now time.
 		}
 		for _, group := range list.Groups {
 			p.addGroup(group, versions)
+			isWhole = isWhole && group.Unnamed == 0
 		}
 	}
 
 	if unknown != "" {
 		p.Unknown = append(slices.Clone(p.Unknown), unknown)
+	} else if isWhole {
+		p.Names = slices.Sorted(maps.Keys(versions))
 	}
 }
 

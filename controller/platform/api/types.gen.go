@@ -4112,6 +4112,7 @@ type SecurePlan struct {
 	Clients      []SecureClient   `json:"clients"`               // seen in the last 30 days
 	HasSuperuser bool             `json:"hasSuperuser,omitzero"` // CSM has its own superuser on the ring, so the run needs no password
 	HostNames    []AddedHostNames `json:"hostNames,omitzero"`    // add these to the names of the nodes before the start
+	Keyspaces    []string         `json:"keyspaces,omitzero"`    // those of applications, and system_auth; absent unless CSM knows all
 	Notes        []string         `json:"notes,omitzero"`        // side effects that need no decision
 	Quiet        string           `json:"quiet"`                 // how long clients are watched before each step that could cut them off
 	Restarts     int              `json:"restarts"`              // of single nodes, in all passes

@@ -42,6 +42,7 @@ func Reader(db *database.Service) migration.RoleReader {
 		needsGrant := connection.Status.Replication.Joining && !actual.MayReplicate()
 		found := migration.RingRoles{Names: slices.Sorted(maps.Keys(actual.Roles)), Replicated: len(steps) == 0 && !needsGrant,
 			DefaultRoleActive: actual.Roles[tlschange.DefaultRole].Login || actual.Roles[tlschange.DefaultRole].Superuser}
+		found.Keyspaces = actual.ApplicationKeyspaces()
 		found.HasOwnSuperuser, found.LacksOwnSuperuser, found.LacksChosenAccess = actual.HasSuperuser, lacks.Superuser, lacks.ChosenAccess
 
 		for _, name := range found.Names {

@@ -102,7 +102,7 @@ func (x *securing) warnOfFiles(out *lines, stages []api.SecureStage) {
 	}
 }
 
-// awaitFiles notes the applications of a running migration. After an interruption, only the passwords file names them.
+// awaitFiles notes the applications of a running migration. After an interruption, the passwords file or the run names them.
 func (x *securing) awaitFiles() {
 	if !writesRoles(x.m.Secure.Stages) && !x.m.Secure.RolesWritten {
 		return
@@ -110,10 +110,14 @@ func (x *securing) awaitFiles() {
 
 	x.files.pending = slices.Clone(x.apps)
 	for _, l := range x.saved.Applications {
-		if !slices.Contains(x.apps, l.Role) {
-			x.files.pending = append(x.files.pending, l.Role)
-		}
+		x.files.pending = withNames(x.files.pending, []string{l.Role})
 	}
+
+	written := slices.Clone(x.m.Secure.Roles)
+	if len(written) > 0 && stateOf(x.m.Secure.Stages, "superuser") != "skipped" {
+		written = written[1:] // the superuser is written first
+	}
+	x.files.pending = withNames(x.files.pending, slices.DeleteFunc(written, func(role string) bool { return role == x.newSuperuser }))
 }
 
 // addApplications gives a cluster that has its roles the applications that it lacks, and their files.

@@ -22,6 +22,38 @@ func parseGrants(values []string) (grants []api.RingGrant, err error) {
 	return grants, nil
 }
 
+// checkGrants finds a typing error before any node restarts. The controllers check again when they write the roles.
+func (p *passwords) checkGrants(plan *api.SecurePlan) error {
+	for _, g := range p.grants {
+		isNamed := slices.Contains(p.apps, g.Role) || p.hasApp(g.Role)
+		if !isNamed && !mayHaveLogin(plan, g.Role) {
+			return fault.New(fault.Invalid, "usage", "--grant names %.60q, which no --app does", g.Role).Do("correct the name, or add --app")
+		}
+		if len(plan.Keyspaces) == 0 {
+			continue
+		}
+
+		for _, keyspace := range g.Keyspaces {
+			if !slices.Contains(plan.Keyspaces, keyspace) && !slices.Contains([]string{"*", "CREATE"}, keyspace) {
+				return fault.New(fault.Invalid, "bad-login", "role %.60q: the cluster has no keyspace %.60q for applications", g.Role, keyspace).
+					Do("capitals count; if the application creates that keyspace itself, name CREATE")
+			}
+		}
+	}
+	return nil
+}
+
+// mayHaveLogin reports whether a role may keep its login without --app.
+func mayHaveLogin(plan *api.SecurePlan, role string) bool {
+	if slices.Contains(plan.Unchosen, role) {
+		return false
+	}
+	if len(plan.Roles) > 0 {
+		return slices.Contains(plan.Roles, role)
+	}
+	return stateOf(plan.Stages, "logins") != "pending" || stateOf(plan.Stages, "chosen-access") != "pending"
+}
+
 func (p *passwords) keyspacesOf(role string) (keyspaces []string) {
 	for _, g := range p.grants {
 		if g.Role == role {

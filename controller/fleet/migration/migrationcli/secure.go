@@ -238,6 +238,9 @@ func (x *securing) resumeOrStart() (err error) {
 
 	x.keepNamed(p.Secure) // before the tools that CSM has found, whose logins the operator has not chosen
 	x.apps = withNames(x.apps, p.Secure.Applications)
+	if err := x.checkGrants(p.Secure); err != nil {
+		return err
+	}
 	x.warnOfKeptStages(p.Secure.Stages)
 	if p.Secure.SecuredBy != "" && !x.DryRun {
 		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err != nil {
