@@ -146,9 +146,10 @@ func (s *Service) Lacks(ctx context.Context, cluster string, actual *roles.Ring)
 	return Lacks{Superuser: !actual.HasSuperuser && !isSkipped, ChosenAccess: len(reviews) == 0}, nil
 }
 
-// ConfirmLogins records that the operator knows these unconfirmed logins.
+// ConfirmLogins records that the operator knows these unconfirmed logins. The name of CSM's superuser confirms that it was dropped.
 func (s *Service) ConfirmLogins(ctx context.Context, cluster string, logins []string, actor string) error {
-	if _, err := s.Connection(ctx, cluster); err != nil {
+	c, err := s.Connection(ctx, cluster)
+	if err != nil {
 		return err
 	}
 	before, err := s.Choices(ctx, cluster)
@@ -156,13 +157,23 @@ func (s *Service) ConfirmLogins(ctx context.Context, cluster string, logins []st
 		return err
 	}
 
-	after := maps.Clone(before)
+	after, forgetsSuperuser := maps.Clone(before), false
 	for _, role := range logins {
+		if role == roles.SuperuserRole(c.Role) && c.Status.Lacks.Superuser {
+			forgetsSuperuser = true
+			continue
+		}
 		if !before[role].IsUnconfirmed {
 			return fault.New(fault.NotFound, "no-unknown-login", "%.128q is no login that waits for a confirmation", role).
 				Do("`csm db status` lists those")
 		}
 		delete(after, role)
+	}
+
+	if forgetsSuperuser {
+		if err := s.propose(ctx, cluster, actor, &clusterv1.KeepDatabaseSuperuser{Cluster: cluster}); err != nil {
+			return err
+		}
 	}
 	if err := s.SetChoices(ctx, cluster, before, after, actor); err != nil || state.OnlyTries(ctx) {
 		return err
@@ -245,8 +256,13 @@ func (c Connection) securingConditions() []health.Condition {
 	if len(logins) == maxUnknown {
 		unknown.Message += "; others may appear as you confirm these"
 	}
+
+	remedy := "run {} with the passwords file"
+	if !c.Status.Lacks.ChosenAccess {
+		remedy += "; if you dropped it on purpose, run `csm db accept " + roles.SuperuserRole(c.Role) + " -c " + id + "`"
+	}
 	return []health.Condition{
-		securingOutdated.On(Name(c.Cluster), "%s", strings.Join(lacks, "; ")).Fix("run {} with the passwords file", "csm cluster secure "+id),
+		securingOutdated.On(Name(c.Cluster), "%s", strings.Join(lacks, "; ")).Fix(remedy, "csm cluster secure "+id),
 		unknown.Fix("drop those that you do not know, and run {} for the others", "csm db accept ROLE -c "+id),
 	}
 }

@@ -58,6 +58,8 @@ func export(actual *roles.Ring, c Connection, recorded []Role) (file *roles.File
 		r, found := known[spec.Name]
 		if !found {
 			file.Roles = append(file.Roles, spec)
+		} else if r.Source == FromAPI && r.Live() {
+			notes = append(notes, fmt.Sprintf("%q is left out: `csm db grant` and the browser manage it", r.Name))
 		} else if len(drift[r.Name])+len(blocked[r.Name]) > 0 { // otherwise the declaration keeps its spelling, such as ALL
 			if i := slices.IndexFunc(file.Roles, func(s roles.Spec) bool { return s.Name == r.Name }); i >= 0 {
 				spec.Owner = r.Owner

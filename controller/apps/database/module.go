@@ -88,7 +88,7 @@ var (
 
 // Events lists the types of this package's audit events.
 var Events = []events.Type{eventConnect, eventSetUp, eventDisconnect, eventGroups, eventSet, eventActivate, eventDrift,
-	eventRepair, eventEnd, eventProve, eventHandBack, eventPassOn, eventReplicate, eventKeepSuperuser, eventUseSuperuser,
+	eventRepair, eventEnd, eventProve, eventHandBack, eventPassOn, eventReplicate, eventKeepSuperuser, eventForgetSuperuser, eventUseSuperuser,
 	eventChoose, eventEndPersonal}
 
 // Module returns the tables and commands.

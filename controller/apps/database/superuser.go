@@ -53,6 +53,8 @@ const (
 var (
 	eventKeepSuperuser = events.Type{Name: "database.keep-superuser", Severity: events.Medium, Security: true,
 		Doc: "CSM made a password for its own superuser on a ring."}
+	eventForgetSuperuser = events.Type{Name: "database.forget-superuser", Severity: events.Medium, Security: true,
+		Doc: "An operator confirmed that CSM is to do without its own superuser on a ring."}
 	eventUseSuperuser = events.Type{Name: "database.use-superuser", Severity: events.Low, Security: true,
 		Doc: "CSM logged in to a ring as its own superuser, for the task that the event names."}
 )
@@ -112,6 +114,17 @@ func (s *Service) KeepSuperuser(ctx context.Context, cluster string, newPassword
 func (s *Service) SuperuserHash(ctx context.Context, cluster string) (string, error) {
 	kept, err := s.keptSuperuser(ctx, cluster)
 	return kept.passwordHash, err
+}
+
+// RenewSuperuser makes a new password for CSM's superuser, and returns the statement that gives it to the ring. It returns none if
+// the ring does not have that role.
+func (s *Service) RenewSuperuser(ctx context.Context, c Connection, actor string) ([]string, error) {
+	if !c.Status.HasSuperuser {
+		return nil, nil
+	}
+
+	hash, err := s.KeepSuperuser(ctx, c.Cluster, true, actor)
+	return []string{roles.SetPassword(roles.SuperuserRole(c.Role), hash)}, err
 }
 
 // replaceSuperuserPassword does nothing if CSM keeps no superuser. conn is the session of another superuser.
@@ -203,6 +216,12 @@ func applyKeepSuperuser(a *state.Apply, c *clusterv1.KeepDatabaseSuperuser) (*cl
 	}
 
 	a.Touch(state.Updated, Name(c.Cluster))
+	if c.PasswordHash == "" {
+		a.Record(eventForgetSuperuser.On(Name(c.Cluster)))
+		_, err := a.Exec(`DELETE FROM database_superusers WHERE cluster = ?`, c.Cluster)
+		return &clusterv1.Empty{}, err
+	}
+
 	a.Record(eventKeepSuperuser.On(Name(c.Cluster)))
 	_, err := a.Exec(`INSERT INTO database_superusers VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET sealed_password = ?2, password_hash = ?3
 		WHERE ?4`, c.Cluster, c.SealedPassword, c.PasswordHash, c.NewPassword)

@@ -867,7 +867,7 @@ func (x *CloseAccessReview) GetName() string {
 type KeepDatabaseSuperuser struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	// The password, sealed, and its bcrypt hash. They replace a stored password only if new_password is set.
+	// The password, sealed, and its bcrypt hash. They replace a stored password only if new_password is set. An empty hash deletes it.
 	SealedPassword []byte `protobuf:"bytes,2,opt,name=sealed_password,json=sealedPassword,proto3" json:"sealed_password,omitempty"`
 	PasswordHash   string `protobuf:"bytes,3,opt,name=password_hash,json=passwordHash,proto3" json:"password_hash,omitempty"`
 	NewPassword    bool   `protobuf:"varint,4,opt,name=new_password,json=newPassword,proto3" json:"new_password,omitempty"`

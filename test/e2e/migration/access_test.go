@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -72,8 +74,13 @@ func TestOnlyChosenLoginsGetInAndEachToItsKeyspaces(t *testing.T) {
 	s.awaitDefaultRole()
 	s.must(plainring.Exec(s.Driver(nil), createShop, createTable, s.insertRole("contractor", true), s.insertRole("prepared", false)))
 	s.awaitOutput("cluster secure shop --dry-run", `"contractor" (superuser)`, `"prepared"`)
+	s.secureFails(`no keyspace "Shop"`, "--app", "orders", "--grant", "orders=Shop")
+	if got := len(s.Restarts()); got != 0 {
+		t.Errorf("restarts before a mistyped keyspace is refused: got %d, want none", got)
+	}
 
-	command := s.Secure(s.ctx, "--quiet-period", "1h", "--app", "orders", "--app", "prepared", "--app", "blog", "--grant", "blog=CREATE")
+	command := s.Secure(s.ctx, "--quiet-period", "1h", "--app", "orders", "--app", "prepared", "--app", "blog", "--grant", "blog=CREATE",
+		"--add", "restore-port")
 	orders, blog := s.awaitFile("orders").driver, s.awaitFile("blog").driver
 
 	// The roles are written, and the ring is still open.
@@ -96,6 +103,22 @@ func TestOnlyChosenLoginsGetInAndEachToItsKeyspaces(t *testing.T) {
 	s.mayNot(orders, `SELECT * FROM system_auth.roles`)
 	s.mayNot(blog, readOrders)
 	s.run("db", "check")
+
+	t.Run("every stage is a protection", func(t *testing.T) {
+		s := system{s.System, t, s.ctx}
+		s.awaitOutput("protection prove shop", "local-logins", "restore-port")
+
+		lines := regexp.MustCompile(`(?m)^(auth_read_consistency_level|ssl_storage_port):.*\n`)
+		want := lines.FindAllString(s.yaml(), -1)
+		s.must(os.WriteFile(s.Ring.Nodes[0].Config, []byte(lines.ReplaceAllString(s.yaml(), "")), 0o640))
+		s.awaitDoctor("auth_read_consistency_level must be LOCAL_ONE, ssl_storage_port must be")
+
+		s.succeeds("protection repair shop")
+		if got := lines.FindAllString(s.yaml(), -1); !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
+			t.Errorf("the repaired lines: got %q, want %q", got, want)
+		}
+		s.awaitOutput("protection prove shop")
+	})
 
 	t.Run("an administrator has her own login", func(t *testing.T) {
 		s := system{s.System, t, s.ctx}
@@ -131,6 +154,7 @@ func TestOnlyChosenLoginsGetInAndEachToItsKeyspaces(t *testing.T) {
 
 		s.succeeds("db revoke --role prepared --yes")
 		s.refuses("prepared", leftPassword)
+		s.succeeds("bundle revoke shop-prepared --yes --wait --reason ended")
 	})
 
 	t.Run("what a bundle creates survives its renewal", func(t *testing.T) {
@@ -159,6 +183,27 @@ func TestOnlyChosenLoginsGetInAndEachToItsKeyspaces(t *testing.T) {
 		s.may(s.Login(s.clientTLS(), "admin", replaced["admin"]), `SELECT * FROM system_auth.roles`)
 		s.refuses("admin", passwords["admin"])
 		s.may(s.Login(s.clientTLS(), "orders", passwords["orders"]), readSalaries)
+	})
+
+	t.Run("CSM's superuser gets a new password, and can be given up", func(t *testing.T) {
+		s := system{s.System, t, s.ctx}
+		saved, err := s.SavedPasswords()
+		s.must(err)
+		admin := s.Login(s.clientTLS(), "admin", saved["admin"])
+
+		statements, err := s.Command(s.ctx, "db", "connect", "--new-password").Output()
+		s.must(err)
+		if want := "ALTER ROLE 'csm_superuser'"; !strings.Contains(string(statements), want) {
+			t.Fatalf("got %s, want %q", statements, want)
+		}
+		s.may(admin, strings.Split(strings.TrimSuffix(string(statements), ";\n"), ";\n")...)
+		s.awaitOutput("db check -o json", `"hasSuperuser": true`)
+
+		s.may(admin, `DROP ROLE IF EXISTS csm_superuser`)
+		s.awaitOutput("db check", "csm db accept csm_superuser")
+		if out := s.succeeds("db accept csm_superuser"); strings.Contains(out, "no superuser of its own") {
+			t.Errorf("got %s, want no advice on the superuser", out)
+		}
 	})
 }
 

@@ -149,7 +149,15 @@ func (s api) connect(ctx context.Context, in *connectRequest) (*rest.One[Databas
 	if err := s.db.Connect(ctx, in.Name(), role, cmp.Or(authority, present.Authority), in.Body.NewPassword, rest.Actor(ctx)); err != nil {
 		return nil, err
 	}
-	return s.database(ctx, in.Name(), in.Body)
+
+	out, err := s.database(ctx, in.Name(), in.Body)
+	if err != nil || !in.Body.NewPassword {
+		return out, err
+	}
+
+	statements, err := s.db.RenewSuperuser(ctx, present, rest.Actor(ctx))
+	out.Body.Setup = append(out.Body.Setup, statements...)
+	return out, err
 }
 
 // setUp is no dangerous operation, because an approval would store its body.

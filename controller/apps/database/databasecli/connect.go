@@ -77,9 +77,6 @@ func printSetup(s *cli.Session, cluster string, b api.DatabaseSetup) error {
 		}
 		if b.NewPassword {
 			s.Say("warning: these statements give %q a password that no person knows; CSM cannot log in until they have run", d.Role)
-			if d.HasSuperuser {
-				s.Say("warning: CSM's superuser keeps its password; to replace that too, add --superuser ROLE")
-			}
 		} else if b.Role != "" || d.Login == "" {
 			s.Say("warning: CSM will log in as %q; do not run these statements if that role exists for another purpose", d.Role)
 		}

@@ -44,7 +44,9 @@ func status(a *cli.App) *cobra.Command {
 
 func accept(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "accept ROLE...", Short: "Accept logins that a secured cluster had, and that CSM does not know", Args: cobra.MinimumNArgs(1),
-		Long: "`csm db status` lists them. They keep their access either way; drop those that you do not know.", Example: "  csm db accept reporting -c prod-eu"}
+		Long: "`csm db status` lists them. They keep their access either way; drop those that you do not know.\n" +
+			"If you have dropped CSM's superuser on purpose, its name accepts that.",
+		Example: "  csm db accept reporting -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
 		return cli.PrintSend(s, op.ConfirmDatabaseLogins(cluster, api.ConfirmedLogins{Roles: args}), databaseView)
 	})
