@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/internal/authreads"
@@ -66,8 +67,11 @@ type stage struct {
 var stages []stage
 
 // The functions in the table read the table, so Go cannot initialize it directly.
-func init() {
-	stages = []stage{{
+func init() { stages = slices.Concat(basicStages(), accessStages(), optionalStages()) }
+
+// basicStages are in every run, unless the operator skips them.
+func basicStages() []stage {
+	return []stage{{
 		name:    StageCertificates,
 		title:   "accept TLS with certificates that CSM renews",
 		set:     func(r *run, s settings, level int) settings { return r.after(s, min(level, tlschange.Accept)) },
@@ -139,7 +143,12 @@ func init() {
 		protections: []string{tlschange.NoDefaultPassword},
 		attempts:    []string{tlschange.TryDefaultPassword},
 		warn:        (*draft).warnOfRetirement,
-	}, {
+	}}
+}
+
+// accessStages decide who can log in. They restart no node.
+func accessStages() []stage {
+	return []stage{{
 		name:        StageOwnSuperuser,
 		title:       "give CSM a superuser of its own, so that later work needs no password",
 		back:        "DROP ROLE, as another superuser",
@@ -158,7 +167,12 @@ func init() {
 		isRare:      true,
 		writesRoles: true,
 		warn:        (*draft).warnOfChosenAccess,
-	}, {
+	}}
+}
+
+// optionalStages change settings that not every ring can have, or needs.
+func optionalStages() []stage {
+	return []stage{{
 		name:        tlschange.NodesOnly,
 		title:       "let the internode port trust only a CA of this cluster's nodes",
 		needs:       []string{StageEncryption},
