@@ -169,8 +169,11 @@ func (d *draft) chooseOptionalStages() error {
 		hasBegun := x.name == tlschange.NodesOnly && !has && slices.ContainsFunc(d.members, usesPeerCA)
 
 		switch {
-		case slices.Contains(d.skip, x.name) && !hasBegun, isUseless && obstacle == "" && !isInPlace:
-		case has, isInPlace, obstacle == "" && (isAdded || hasBegun || d.requires(x.name) || x.isDefault(d)):
+		case slices.Contains(d.skip, x.name) && !hasBegun:
+		case isInPlace:
+			d.chosen = append(d.chosen, x.name)
+		case isUseless && obstacle == "":
+		case has, obstacle == "" && (isAdded || hasBegun || d.requires(x.name) || x.isDefault(d)):
 			d.chosen = append(d.chosen, x.name)
 		case isAdded:
 			return fault.New(fault.Refused, "migration-blocked", "CSM cannot add %s", x.name).Do("%s", obstacle)

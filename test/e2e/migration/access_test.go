@@ -216,7 +216,7 @@ func TestOneMoreRunNarrowsAClusterOfTheReleaseUnderLoad(t *testing.T) {
 	s := start(t, plainring.Options{Nodes: 3, Bin: old})
 	s.must(plainring.Exec(s.Driver(nil), `CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}`,
 		`CREATE TABLE shop.counts (worker int PRIMARY KEY, n int)`, createTable, s.insertRole("contractor", true), s.insertRole("dormant", false)))
-	_, err = s.Secure(s.ctx, "--app", "shop", "--quiet-period", "0s").Wait()
+	_, err = s.Secure(s.ctx, "--app", "shop", "--quiet-period", "0s", "--skip", "nodes-only").Wait() // as on a ring that had TLS
 	s.must(err)
 	passwords, err := s.SavedPasswords()
 	s.must(err)
@@ -228,6 +228,7 @@ func TestOneMoreRunNarrowsAClusterOfTheReleaseUnderLoad(t *testing.T) {
 
 	s.upgrade()
 	s.awaitDoctor("applications may use every keyspace")
+	s.awaitOutput("cluster get shop", "At risk")
 	s.succeeds("cluster secure shop --yes")
 	s.awaitDoctor(`"contractor" (superuser), "dormant"`)
 	s.may(s.Login(s.clientTLS(), "dormant", leftPassword), readOrders)
@@ -239,8 +240,8 @@ func TestOneMoreRunNarrowsAClusterOfTheReleaseUnderLoad(t *testing.T) {
 	s.succeeds("db accept dormant")
 	s.awaitOutput("cluster get shop", "Secured")
 
-	if got := len(s.Restarts()) - restarts; got != 0 {
-		t.Errorf("restarts of Cassandra: got %d, want none", got)
+	if got, want := len(s.Restarts())-restarts, 3*len(s.Ring.Nodes); got != want {
+		t.Errorf("restarts of Cassandra: got %d, want the %d of nodes-only", got, want)
 	}
 	tally := load.Stop()
 	if t.Logf("%d queries", tally.Sent); tally.Failed > 0 || tally.Sent == 0 {

@@ -104,7 +104,12 @@ func (p *rowPlan) getsKeyspaces(role string) bool {
 
 	isWritten := slices.ContainsFunc(p.rows, func(r row) bool { return r.role == role && r.grants != nil })
 	isSent := slices.ContainsFunc(p.Applications, func(l migration.RingLogin) bool { return l.Role == role })
-	return isWritten || isSent || slices.Contains(p.covered, role) && hasBroadAccess(p.actual, role) || slices.Contains(p.Covered, role)
+	if isWritten || isSent {
+		return true
+	}
+
+	isNarrowedAtTheEnd := slices.Contains(p.covered, role) && hasBroadAccess(p.actual, role)
+	return isNarrowedAtTheEnd || slices.Contains(p.Covered, role)
 }
 
 // firstAccess is what a login gets with its role.
