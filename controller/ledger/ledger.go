@@ -26,6 +26,8 @@ type Ledger interface {
 	List(ctx context.Context, f Filter, p Page) ([]Certificate, string, error)
 	// Count says how many List would return over all pages.
 	Count(ctx context.Context, f Filter) (int64, error)
+	// Continue brings a search by names up to date.
+	Continue(ctx context.Context, s *NameSearch) error
 	// Found lists what agents saw on their nodes.
 	Found(ctx context.Context, f FoundFilter, p Page) ([]Found, string, error)
 	// BodySource completes certificates for callers that read the table themselves; see Replicated.Fill.

@@ -107,6 +107,8 @@ type Cluster struct {
 	Nodes []Node
 	// Failed holds the IDs of rules that failed by other evidence. They count where no node can tell.
 	Failed []string
+	// Other is a weakness outside the nodes, which compliance does not assess. It decides the verdict if no rule has failed.
+	Other *Rule
 }
 
 // Judge returns the verdict, and the rule that decides it. That is nil if none failed.
@@ -133,9 +135,11 @@ func (c Cluster) Judge() (Verdict, *Rule) {
 	}
 	e := Evidence{Incomplete: len(unknown) > 0, LetsAnyoneIn: slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.letsAnyoneIn })}
 
-	var worst *Rule
+	worst := c.Other
 	if len(failed) > 0 {
 		worst = failed[0]
+	}
+	if worst != nil {
 		e.Severity, e.Problem = worst.Severity, worst.Problem
 	}
 

@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
+	"maps"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -166,6 +169,46 @@ func names(t *testing.T, b *book) {
 	b.want(ledger.Filter{NameContains: "%"})
 	b.want(ledger.Filter{NameContains: "_"})
 	b.want(ledger.Filter{NamePrefix: "eu"})
+}
+
+func followedNames(t *testing.T, b *book) {
+	record := func(tenant, node, value string) string {
+		return b.mustRecord(func(c *clusterv1.RecordCertificate) {
+			c.Tenant, c.Node, c.Names = tenant, node, []*clusterv1.CertificateName{{Kind: "dns", Value: value}}
+		})
+	}
+	search := &ledger.NameSearch{Tenant: "default", Names: map[string]bool{"db.example": true}}
+	wantFound := func(want ...string) {
+		t.Helper()
+		check(t, b.Ledger.Continue(b.ctx, search))
+
+		var got []string
+		for _, seq := range slices.Sorted(maps.Keys(search.Found)) {
+			got = append(got, search.Found[seq].Name)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("found %v, want %v", got, want)
+		}
+	}
+
+	first := record("default", "", "DB.example")
+	record("default", "", "n1.db.example")
+	record("default", "tenants/default/clusters/prod/nodes/n1", "db.example")
+	record("other", "", "db.example")
+	wantFound(first)
+
+	// Enough names to move the tail into the index.
+	second := b.mustRecord(func(c *clusterv1.RecordCertificate) {
+		c.Node, c.Names = "", []*clusterv1.CertificateName{{Kind: "cn", Value: "db.example"}}
+		for i := range 1024 {
+			c.Names = append(c.Names, &clusterv1.CertificateName{Kind: "dns", Value: strconv.Itoa(i)})
+		}
+	})
+	wantFound(first, second)
+
+	_, err := b.propose(&clusterv1.RevokeCertificate{Name: first})
+	check(t, err)
+	wantFound(second)
 }
 
 func pages(t *testing.T, b *book) {

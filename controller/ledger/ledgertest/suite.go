@@ -51,6 +51,7 @@ func Run(t *testing.T, factory func(t *testing.T) *Fixture) {
 		"each filter takes what it names and nothing else":           filters,
 		"names are found by part and prefix, whatever their case":    names,
 		"pages neither skip nor repeat while rows are added":         pages,
+		"a search by names follows what is recorded and revoked":     followedNames,
 		"a page token fits one query only":                           tokens,
 		"a page token stays valid while the clock moves":             tokensOutliveTheClock,
 		"a revocation is final and says when it was":                 revocation,

@@ -1,6 +1,7 @@
 package acme
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -53,6 +54,13 @@ func scanAccount(row state.Scanner) (c Account, err error) {
 func (r Reader) Account(ctx context.Context, directory, id string) (Account, error) {
 	found, err := state.Select(ctx, r.Store, scanAccount, selectAccount+`id = ? AND directory = ?`, id, directory)
 	return one(found, err, noAccount)
+}
+
+// ApplicationOf returns the full name of the application of the account with this Actor, or "".
+func (r Reader) ApplicationOf(ctx context.Context, actor string) (string, error) {
+	found, err := state.Select(ctx, r.Store, state.Text, `SELECT application FROM acme_accounts WHERE id = ?`,
+		strings.TrimPrefix(actor, ActorPrefix))
+	return cmp.Or(found...), err
 }
 
 // AccountWithKey returns an account of a directory by the thumbprint of its key.

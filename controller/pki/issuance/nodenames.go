@@ -19,6 +19,20 @@ func (s *Issuance) CheckNodeNames(ctx context.Context, tenant string, app *acces
 		return nil
 	}
 
+	taken, err := s.options.Facts.NodeName(ctx, tenant, Hosts(names, commonName))
+	if err != nil || taken == "" {
+		return err
+	}
+
+	refusal := fault.New(fault.Refused, "node-name", "a certificate for %.300s could pose as a Cassandra node", taken)
+	if app == nil {
+		return refusal.Do("order other names, or use an account of an application that may have the names of nodes")
+	}
+	return refusal.Do("use other names, or ask an operator for an exception: `csm app update %s --allow-node-names`", resource.Last(app.Name))
+}
+
+// Hosts returns the names and addresses for which a client may accept a certificate, in canonical form.
+func Hosts(names certificate.Names, commonName string) []string {
 	// Java and OpenSSL fall back to the common name.
 	commonName = strings.ToLower(strings.TrimSuffix(commonName, "."))
 	if address, err := netip.ParseAddr(commonName); err == nil {
@@ -29,14 +43,5 @@ func (s *Issuance) CheckNodeNames(ctx context.Context, tenant string, app *acces
 		hosts = append(hosts, commonName)
 	}
 
-	taken, err := s.options.Facts.NodeName(ctx, tenant, hosts)
-	if err != nil || taken == "" {
-		return err
-	}
-
-	refusal := fault.New(fault.Refused, "node-name", "a certificate for %.300s could pose as a Cassandra node", taken)
-	if app == nil {
-		return refusal.Do("order other names, or use an account of an application that may have the names of nodes")
-	}
-	return refusal.Do("use other names, or ask an operator for an exception: `csm app update %s --allow-node-names`", resource.Last(app.Name))
+	return hosts
 }

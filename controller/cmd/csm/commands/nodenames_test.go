@@ -74,3 +74,41 @@ func TestTheExceptionWaitsForAFinalizedUpgrade(t *testing.T) {
 
 	u.prints(5, "app create sidecar --allow-node-names", "finalize")
 }
+
+func TestTheDoctorReportsACertificateWithTheNameOfALaterNode(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	const kind = "node-name-issued"
+	admin := u.w.Client(&u.w.Ada)
+	r := &remedyCase{user: u}
+	wantNone := func(when string) {
+		t.Helper()
+		if f, found := r.findingOfType(admin, kind); found {
+			t.Errorf("%s: got %q, want no finding", when, f.Message)
+		}
+	}
+
+	u.prints(0, "app create sidecar --dns n1.example --ca internal")
+	issue := "certificate issue --app sidecar --ttl 2d --profile server --server-key P-384 --out ~/"
+	u.prints(0, issue+"first.pem")
+	u.prints(0, "certificate issue --ca internal --csr "+u.requestFile("n1.example")+" --dns n1.example --dns of.no.application")
+	u.w.Join(u.w.Cluster("staging"), "n2").Install()
+	wantNone("before the node joins")
+
+	u.w.Join(u.w.Cluster("prod"), "n1").Install()
+	f, _ := r.findingOfType(admin, kind)
+	u.wantText(f.Message, "a certificate has the name of a node", "of the application sidecar, for n1.example")
+	u.wantText(f.Resource, "clusters/prod")
+	u.wantText(f.Next, "`csm app update sidecar --allow-node-names")
+
+	r.obey(u.find("`(csm app update[^`]+)`", f.Next))
+	u.prints(0, issue+"second.pem")
+	wantNone("with the exception")
+
+	u.prints(0, "app update sidecar --allow-node-names=false")
+	f, _ = r.findingOfType(admin, kind)
+	u.wantText(f.Message, "2 certificates have")
+
+	u.w.Log.Clock.Advance(3 * remedyDay)
+	wantNone("after they have expired")
+}

@@ -47,6 +47,11 @@ var remedyCases = map[string]func(*remedyCase){
 			r.t.Fatal("the report of a copy was accepted")
 		}
 	},
+	"node-name-issued": func(r *remedyCase) {
+		r.prints(0, "app create orders --dns n1.example --ca internal")
+		r.prints(0, "certificate issue --app orders --profile server --server-key P-384 --out ~/orders.pem")
+		r.installed()
+	},
 	"frozen": func(r *remedyCase) {
 		r.w.Cluster("prod")
 		r.confirms("cluster freeze prod --reason audit")

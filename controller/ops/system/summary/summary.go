@@ -66,7 +66,12 @@ type Facts struct {
 	HasDefaultPassword bool
 	// Declared has the ports that an operator has accepted.
 	Declared protection.Declared
+	// Impostor is the condition that a certificate could pose as one of its nodes, or nil.
+	Impostor *health.Condition
 }
+
+// Impersonation is the weakness of a cluster whose Facts have an Impostor.
+var Impersonation = &safety.Rule{Severity: safety.High, Problem: "A certificate of an application or an ACME account could pose as a node"}
 
 // Safety returns the verdict and the rule that decides it. The verdict is nil if CSM watches no node of the cluster.
 func (f Facts) Safety() (*safety.Verdict, *safety.Rule) {
@@ -87,6 +92,9 @@ func (f Facts) Safety() (*safety.Verdict, *safety.Rule) {
 	// The assessment may be from before the password was retired. From then on, only the agents' attempts count.
 	if f.HasDefaultPassword && !f.Declared.Requires(tlschange.NoDefaultPassword) {
 		c.Failed = []string{safety.DefaultPassword}
+	}
+	if f.Impostor != nil {
+		c.Other = Impersonation
 	}
 
 	verdict, worst := c.Judge()

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/internal/safety"
 	"github.com/cassandra-security-manager/csm/internal/safety/safetytest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -87,6 +88,7 @@ func TestVerdict(t *testing.T) {
 		"a rotation of an open cluster": {func(f *Facts) {
 			f.Work, f.HasDefaultPassword, f.Nodes[0].Safety = []ClusterWork{{Activity: Rotating}}, true, safety.Node{}
 		}, "open", "bad"},
+		"an impostor":          {func(f *Facts) { f.Impostor = &health.Condition{} }, "at-risk", "warn"},
 		"a warning":            {report("held", doctor.Warning), "attention", "warn"},
 		"the default password": {func(f *Facts) { f.HasDefaultPassword, f.Nodes[0].Safety = true, safety.Node{} }, "open", "bad"},
 	} {

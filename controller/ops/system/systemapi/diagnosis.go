@@ -100,6 +100,7 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Di
 		if clusters, err = s.clusterFacts(ctx, in, reach, current, status.steps); err != nil {
 			return nil, err
 		}
+		addImpostors(clusters, diagnosed)
 	}
 	if !in.SkipNodes {
 		diagnosed = slices.Concat(diagnosed, safetyConditions(clusters), workConditions(clusters, diagnosed))

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
+	"github.com/cassandra-security-manager/csm/controller/pki/impostor"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -69,6 +70,15 @@ func (s *api) clusterFacts(ctx context.Context, in *diagnosisRequest, reach rest
 	return all, nil
 }
 
+// addImpostors gives each cluster its condition among the diagnosed ones.
+func addImpostors(clusters []summary.Facts, diagnosed []health.Condition) {
+	for i, f := range clusters {
+		if at := slices.IndexFunc(diagnosed, func(c health.Condition) bool { return impostor.CanPose(c, f.Cluster.Name) }); at >= 0 {
+			clusters[i].Impostor = &diagnosed[at]
+		}
+	}
+}
+
 // safetyConditions reports no unknown verdict for a cluster that no agent has observed, because its nodes say why.
 func safetyConditions(clusters []summary.Facts) (out []health.Condition) {
 	for _, f := range clusters {
@@ -83,6 +93,9 @@ func safetyConditions(clusters []summary.Facts) (out []health.Condition) {
 			ofNodes = append(ofNodes, n.Conditions...)
 		}
 		for _, c := range doctor.JudgeSafety(f.Cluster.Name, *verdict, worst, ofNodes) {
+			if worst == summary.Impersonation {
+				c.CausedBy, c.Remedy, c.Command = f.Impostor.Type, f.Impostor.Remedy, f.Impostor.Command
+			}
 			if f.IsBeingSecured() {
 				c = doctor.WhileSecuring(c)
 			}

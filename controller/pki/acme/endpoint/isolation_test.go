@@ -5,7 +5,9 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
+	"fmt"
 	"path"
+	"regexp"
 	"testing"
 
 	"golang.org/x/crypto/acme"
@@ -71,4 +73,21 @@ func TestAnAccountGetsANodesNameOnlyByItsApplicationsException(t *testing.T) {
 	w.admin("POST", tenant+"/applications/sidecar:update", map[string]any{"dns": []string{name}, "allowNodeNames": true})
 	bound.obtain(name)
 	w.refused(errorOf(unbound.order(name)), "rejectedIdentifier", refusal)
+}
+
+func TestTheDoctorReportsAnAccountThatItsOwnApplicationDoesNotExcept(t *testing.T) {
+	w := newWorld(t)
+	const name = "n1.apps.test"
+	w.admin("POST", tenant+"/applications", map[string]any{"id": "sidecar", "dns": []string{name}, "allowNodeNames": true})
+	unbound, bound := w.registered(), w.stranger()
+	w.ok(bound.register(w.bindingKey(map[string]any{"application": "sidecar"})))
+	unbound.obtain(name)
+	bound.obtain(name)
+
+	w.Cluster("prod")
+	w.admin("POST", tenant+"/clusters/prod/joinTokens", map[string]any{"node": "n1", "dns": []string{name}})
+	got := fmt.Sprint(w.admin("GET", tenant+"/diagnosis", nil))
+	if want := `a certificate has the name of a node: \w+ of acme:`; !regexp.MustCompile(want).MatchString(got) {
+		t.Errorf("diagnosis: got %s, want %q in it", got, want)
+	}
 }
