@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/impostor"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/pushapi"
@@ -95,8 +96,10 @@ func (s Services) authority() feature.Feature {
 }
 
 func (s Services) issuance() feature.Feature {
-	return issuanceapi.Feature(issuanceapi.Deps{Env: s.Env, Issuance: s.Issuance, Handout: s.Handout, Keyring: s.Keyring,
+	f := issuanceapi.Feature(issuanceapi.Deps{Env: s.Env, Issuance: s.Issuance, Handout: s.Handout, Keyring: s.Keyring,
 		Rules: s.Rules, Authorities: s.Authorities, Ledger: s.Ledger, Vault: s.Vault, UsedBy: s.CAUsage.Find})
+	f.Diagnose = impostor.NewFinder(s.Env.Store, s.Ledger).Conditions
+	return f
 }
 
 func (s Services) acme() feature.Feature {

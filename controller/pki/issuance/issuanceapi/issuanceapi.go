@@ -8,7 +8,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
-	"github.com/cassandra-security-manager/csm/controller/pki/impostor"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/challenge"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
@@ -43,8 +42,7 @@ type api struct {
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
-		Loops: d.keyLoops(), Events: []events.Type{foundImported, ledger.SerialRevoked},
-		Diagnose: impostor.NewFinder(d.Env.Store, d.Ledger).Conditions}
+		Loops: d.keyLoops(), Events: []events.Type{foundImported, ledger.SerialRevoked}}
 }
 
 func (d Deps) routes(a *rest.API) {
