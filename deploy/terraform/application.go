@@ -22,6 +22,8 @@ type application struct {
 	Templates   []string `tfsdk:"templates"`
 	SelfRenewal *bool    `tfsdk:"self_renewal"`
 	ETag        *string  `tfsdk:"etag"`
+
+	AllowNodeNames *bool `tfsdk:"allow_node_names"`
 }
 
 var applicationKind = kind[application]{
@@ -41,10 +43,14 @@ var applicationKind = kind[application]{
 		"etag":        etagAttribute(),
 		"self_renewal": schema.BoolAttribute{Optional: true, Computed: true,
 			Description: "Let its bundles and certificates renew themselves. Default: as it is, which is true at first."},
+		"allow_node_names": schema.BoolAttribute{Optional: true, Computed: true,
+			Description: "Let its certificates have names of nodes, as Sidecar needs. Its owners can then pose as those nodes. " +
+				"Default: as it is, which is false at first."},
 	},
 	create: func(ctx context.Context, c api.Methods, m application) (application, error) {
 		a, err := c.CreateApplication(ctx, m.Tenant, api.NewApplicationBody{ID: m.Name, Description: m.Description, Owners: m.Owners,
-			DNS: m.DNS, IPs: m.IPs, URIs: m.URIs, Authority: m.Authority, Templates: m.Templates, SelfRenewal: m.SelfRenewal})
+			DNS: m.DNS, IPs: m.IPs, URIs: m.URIs, Authority: m.Authority, Templates: m.Templates, SelfRenewal: m.SelfRenewal,
+			AllowNodeNames: m.AllowNodeNames})
 		return m.from(ctx, a, err)
 	},
 	read: func(ctx context.Context, c api.Methods, m application) (application, error) {
@@ -53,8 +59,8 @@ var applicationKind = kind[application]{
 	},
 	update: func(ctx context.Context, c api.Methods, old, m application) (application, error) {
 		a, err := c.UpdateApplication(ctx, m.Tenant, m.Name, api.ApplicationBody{Description: m.Description, Owners: m.Owners,
-			DNS: m.DNS, IPs: m.IPs, URIs: m.URIs, Authority: m.Authority, Templates: m.Templates, SelfRenewal: m.SelfRenewal},
-			option.IfMatch(value(old.ETag)))
+			DNS: m.DNS, IPs: m.IPs, URIs: m.URIs, Authority: m.Authority, Templates: m.Templates, SelfRenewal: m.SelfRenewal,
+			AllowNodeNames: m.AllowNodeNames}, option.IfMatch(value(old.ETag)))
 		return m.from(ctx, a, err)
 	},
 	destroy: func(ctx context.Context, c api.Methods, m application) error {
@@ -69,5 +75,5 @@ func (m application) from(ctx context.Context, a *api.Application, err error) (a
 	warn(ctx, a.Warnings...)
 	return application{ID: &a.Name, Tenant: m.Tenant, Name: m.Name, Description: orNull(a.Description), Owners: a.Owners, DNS: a.DNS,
 		IPs: a.IPs, URIs: a.URIs, Authority: shortAuthority(m.Tenant, a.Authority), Templates: a.Templates,
-		SelfRenewal: &a.SelfRenewal, ETag: &a.ETag}, nil
+		SelfRenewal: &a.SelfRenewal, AllowNodeNames: &a.AllowNodeNames, ETag: &a.ETag}, nil
 }

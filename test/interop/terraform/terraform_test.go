@@ -56,7 +56,7 @@ func (w *workspace) updates() {
 	w.edit("max_clusters = 3", "max_clusters = 4\nmax_nodes = 0")
 	w.edit(`"14d"`, `"21d"`)
 	w.edit(`["orders.corp.example"]`, `["orders.corp.example", "API.corp.example"]`+"\nips = []\nca = csm_ca.main.id")
-	w.edit("owners =", "self_renewal = true\nowners =")
+	w.edit("owners =", "self_renewal = true\nallow_node_names = true\nowners =")
 	w.edit(`"10.0.0.1"`, `"10.0.0.9"`)
 	w.apply(map[string]string{"csm_tenant.acme": "update", "csm_template.billing": "update", "csm_application.orders": "update",
 		"csm_certificate.orders": "update", "csm_join_token.n1": "delete,create"})
@@ -68,9 +68,10 @@ func (w *workspace) updates() {
 	w.edit(`"API.corp.example"`, `"api.corp.example"`)
 	w.edit("\nips = []\nca = csm_ca.main.id", "")
 	w.edit("\nmax_nodes = 0", "")
-	w.edit("self_renewal = true\n", "")
+	w.edit("self_renewal = true\nallow_node_names = true\n", "")
 	w.apply(map[string]string{"csm_tenant.acme": "update", "csm_application.orders": "update", "csm_certificate.orders": "update"})
 	w.expect("tenants/acme/applications/orders", `"selfRenewal":true`)
+	w.expect("tenants/acme/applications/orders", `"allowNodeNames":true`)
 }
 
 // renews edits the state as a refresh would after the renewal time, which is at least half a day away.
