@@ -41,10 +41,17 @@ function fieldsOf(application: Partial<Application>): Field[] {
       half: true,
     },
     { ...list('templates'), label: 'Only these templates', pick: useTemplates, placeholder: 'Any', half: true },
+    {
+      key: 'nodeNames',
+      label: 'Names of nodes',
+      description: 'Sidecar needs them. With one, the owners can pose as that node and collect passwords.',
+      choices: { refused: 'Refused', allowed: 'Allowed' },
+      initial: application.allowNodeNames ? 'allowed' : 'refused',
+    },
   ]
 }
 
-function bodyOf({ description, owners = '', dns, ips, authority, templates }: Values) {
+function bodyOf({ description, owners = '', dns, ips, authority, templates, nodeNames }: Values) {
   return {
     description,
     owners: splitLines(owners).map(subjectOf),
@@ -52,11 +59,12 @@ function bodyOf({ description, owners = '', dns, ips, authority, templates }: Va
     ips: splitList(ips),
     authority,
     templates: splitList(templates),
+    allowNodeNames: nodeNames === 'allowed',
   }
 }
 
 function flagsOf(values: Values): Word[] {
-  const { description, owners, dns, ips, authority, templates } = bodyOf(values)
+  const { description, owners, dns, ips, authority, templates, allowNodeNames } = bodyOf(values)
   return [
     ['--description', description],
     ...owners.map((owner): Word => ['--owner', owner]),
@@ -64,6 +72,7 @@ function flagsOf(values: Values): Word[] {
     ['--ip', ips.join(',')],
     ['--ca', authority],
     ['--template', templates.join(',')],
+    ...(allowNodeNames ? ['--allow-node-names'] : []),
   ]
 }
 

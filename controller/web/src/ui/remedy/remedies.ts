@@ -49,6 +49,7 @@ const rules: [command: string, label: string, operation: Operation, scope: Scope
   ['ca (orders|answer)', 'Open the authorities', api.listAuthorities, 'tenant', 'authorities'],
   ['ca renew', 'Open the authority', api.getAuthority, 'authority'],
   ['ca create', 'Create an authority', api.createAuthority, 'tenant', 'authorities'],
+  ['certificate revoke', 'Open the certificates', api.listCertificates, 'tenant', 'certificates'],
   ['bundle', 'Open the bundle', api.getBundle, 'bundle'],
   ['backup settings', 'Set up backups', api.updateBackupSettings, 'system', 'system/backups'],
   ['backup create', 'Back up now', api.createBackup, 'system', 'system/backups'],
