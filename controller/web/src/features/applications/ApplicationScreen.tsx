@@ -22,7 +22,7 @@ import { Status } from '@/ui/Status'
 import { Expiry, Time } from '@/ui/Time'
 import { ConnectApplication } from './ConnectApplication'
 import { EditApplication } from './EditApplication'
-import { GrantAccess, RevokeAccess, useGrantableClusters } from './GrantAccess'
+import { GrantAccess, GrantList, useGrantableClusters } from './GrantAccess'
 import { Holders } from './Holders'
 import { RequestCertificate } from './RequestCertificate'
 
@@ -76,7 +76,7 @@ export default function ApplicationScreen() {
             {bundles.data?.map((bundle) => (
               <NextForOwner key={bundle.name} bundle={bundle} />
             ))}
-            <Section title="What it may use" actions={<GrantAccess application={name} />}>
+            <Section title="What it may use" actions={<GrantAccess role={lastId(name)} within={tenant} />}>
               <Loaded query={access}>{({ clusters }) => <Grants id={lastId(name)} clusters={clusters ?? []} />}</Loaded>
             </Section>
             <Section title="Bundles" description="One file holds all that your driver needs to reach a cluster.">
@@ -108,20 +108,7 @@ function Grants({ id, clusters }: { id: string; clusters: Schemas['ClusterAccess
 
   const describe = ({ cluster, grants, memberOf, differs, unknown }: Schemas['ClusterAccess']) => (
     <>
-      {grants?.map((grant) => {
-        const { keyspace, table, function: routine, mbean, permissions } = grant
-        const place = keyspace === '*' ? 'All keyspaces' : keyspace
-        const target =
-          mbean ?? (routine === '*' ? `Functions of ${place}` : [place, table, routine].filter(Boolean).join('.'))
-        return (
-          <Group key={target} gap="xs" justify="space-between">
-            <div>
-              <b>{target}</b>: {permissions?.join(', ')}
-            </div>
-            <RevokeAccess cluster={cluster} id={id} grant={grant} target={target} />
-          </Group>
-        )
-      })}
+      <GrantList name={`${cluster}/databaseRoles/${id}`} id={id} grants={grants ?? []} />
       {memberOf && <div>All that these roles may use: {memberOf.join(', ')}</div>}
       {!grants && !memberOf && (unknown ? 'Unknown: the cluster does not answer' : 'Nothing')}
       {differs && <Status tone="warn">The cluster differs from this</Status>}

@@ -1,9 +1,10 @@
+import { Group } from '@mantine/core'
 import { api, call, type Schemas, useList } from '@/api'
 import { getForUpdate } from '@/api/client'
 import { can, useHolds } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { splitList } from '@/text/format'
-import { ancestor, lastId } from '@/text/names'
+import { ancestor, isWithin, lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { announce } from '@/ui/Announcements'
 import { withoutGrant } from './grants'
@@ -54,11 +55,10 @@ export function useGrantableClusters(tenant: string) {
   return listed.map(({ name }) => name).filter((name) => can(user, api.createDatabaseRole, name))
 }
 
-/** Gives the application with this full name access to a keyspace, as `csm db grant` does. */
-export function GrantAccess({ application }: { application: string }) {
-  const id = lastId(application)
-  const tenant = ancestor(application, 'tenants')
-  const clusters = useGrantableClusters(tenant)
+/** Gives a role access to a keyspace, as `csm db grant` does. `within` is the full name of a tenant or a cluster. */
+export function GrantAccess({ role: id, within }: { role: string; within: string }) {
+  const tenant = ancestor(within, 'tenants')
+  const clusters = useGrantableClusters(tenant).filter((name) => isWithin(name, within))
   if (!clusters[0]) return null
 
   return (
@@ -68,7 +68,7 @@ export function GrantAccess({ application }: { application: string }) {
       label="Grant access"
       small
       title={`Give ${id} access to a keyspace`}
-      description={`Its bundles get the permissions of the database role ${id}. CSM creates that role if it is new.`}
+      description={`The database role ${id} gets these permissions, and so do its bundles. CSM creates that role if it is new.`}
       fields={[
         { key: 'cluster', label: 'Cluster', choices: clusters.map(lastId), required: true },
         { key: 'keyspace', label: 'Keyspace', placeholder: '* for all', required: true, half: true },
@@ -87,7 +87,7 @@ export function GrantAccess({ application }: { application: string }) {
         'db',
         'grant',
         ['-c', cluster],
-        ['--app', id],
+        ['--role', id],
         ['--keyspace', keyspace],
         ['--table', table],
         ['--permission', splitList(permissions).join(',')],
@@ -96,19 +96,33 @@ export function GrantAccess({ application }: { application: string }) {
   )
 }
 
-/** Takes a grant from an application's role, as `csm db revoke` does. A whole keyspace takes its functions along. */
-export function RevokeAccess({
-  cluster,
-  id,
-  grant,
-  target,
-}: {
-  cluster: string
+interface RoleProps {
+  /** The role's full name in CSM, and its name in Cassandra. */
+  name: string
   id: string
-  grant: Grant
-  target: string
-}) {
-  const name = `${cluster}/databaseRoles/${id}`
+}
+
+function describeTarget({ keyspace, table, function: routine, mbean }: Grant) {
+  const place = keyspace === '*' ? 'All keyspaces' : keyspace
+  return mbean ?? (routine === '*' ? `Functions of ${place}` : [place, table, routine].filter(Boolean).join('.'))
+}
+
+/** The grants of a role, each with the button that takes it away. */
+export function GrantList({ grants, ...role }: RoleProps & { grants: Grant[] }) {
+  return grants.map((grant) => (
+    <Group key={describeTarget(grant)} gap="xs" mb={4} justify="space-between">
+      <div>
+        <b>{describeTarget(grant)}</b>: {grant.permissions?.join(', ')}
+      </div>
+      <RevokeAccess {...role} grant={grant} />
+    </Group>
+  ))
+}
+
+/** Takes a grant from a role, as `csm db revoke` does. A whole keyspace takes its functions along. */
+function RevokeAccess({ name, id, grant }: RoleProps & { grant: Grant }) {
+  const cluster = ancestor(name, 'clusters')
+  const target = describeTarget(grant)
   return (
     <Action
       operation={api.updateDatabaseRole}
@@ -129,7 +143,7 @@ export function RevokeAccess({
         'db',
         'revoke',
         ['-c', lastId(cluster)],
-        ['--app', id],
+        ['--role', id],
         ['--keyspace', grant.keyspace],
         ['--table', grant.table],
       ]}

@@ -1,6 +1,7 @@
 import type { Schemas } from '@/api'
 import { api, useRead } from '@/api'
 import { useScreenName } from '@/app/location'
+import { GrantAccess, GrantList } from '@/features/applications/GrantAccess'
 import { lastId } from '@/text/names'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { Facts } from '@/ui/Facts'
@@ -17,6 +18,10 @@ function describeGrant({ permissions, keyspace, table, function: signature, mbea
   const data = [keyspace, table ?? signature].filter(Boolean).join('.')
   return `${permissions?.join(', ')} on ${mbean ? `the MBean ${mbean}` : signature ? `the function ${data}` : data}`
 }
+
+/** The other roles follow a file, a group, a bundle or a personal login. */
+const isEditable = ({ source, state }: Schemas['DatabaseRole']) =>
+  source === 'api' && (state === 'active' || state === 'pending')
 
 export default function RoleScreen() {
   const name = useScreenName()
@@ -44,7 +49,7 @@ export default function RoleScreen() {
                   Login: role.login ? 'Yes' : 'No',
                   Identities: role.identities?.join(', '),
                   'Member of': role.memberOf?.join(', '),
-                  Grants: role.grants?.map(describeGrant).join('; '),
+                  Grants: isEditable(role) ? undefined : role.grants?.map(describeGrant).join('; '),
                   'Only in the data centres': role.datacenters?.join(', '),
                   'Only from the networks': role.networks?.join(', '),
                   Since: role.activeTime && <Time value={role.activeTime} exact />,
@@ -55,6 +60,11 @@ export default function RoleScreen() {
                 }}
               />
             </Section>
+            {isEditable(role) && (
+              <Section title="What it may use" actions={<GrantAccess role={role.role} within={cluster.name} />}>
+                {role.grants?.length ? <GrantList name={name} id={role.role} grants={role.grants} /> : 'No grants'}
+              </Section>
+            )}
             {role.drift && (
               <Section title="Drift" description="Applying the roles again sends these statements.">
                 <CodeBlock code={role.drift.join('\n')} label="drift" />

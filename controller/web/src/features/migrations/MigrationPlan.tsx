@@ -42,11 +42,17 @@ export function MigrationPlan({
 }: {
   plan: Schemas['MigrationPlan']
 }) {
+  const tools = secure?.applications?.filter((role) => !secure.roles?.includes(role)) ?? []
   if (secure?.securedBy)
     return (
       <>
         <Notice tone="idle" title="Nothing is missing from these stages. “Test now” checks the protections again" />
         <Findings findings={secure.warnings?.map((message) => ({ message }))} />
+        {tools.length > 0 && (
+          <Notice tone="warn" title={`CSM has found ${someOf(tools)}, which has no login`}>
+            <Prose text="Run `csm cluster secure` for this cluster. It creates the login and the file." />
+          </Notice>
+        )}
       </>
     )
   const nodes = passes?.flatMap((pass) => pass.nodes ?? []) ?? []

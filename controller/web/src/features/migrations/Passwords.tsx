@@ -1,18 +1,20 @@
 import { Button, Text } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import { Download } from 'lucide-react'
 import { useState } from 'react'
 import type { Schemas } from '@/api'
-import { api, useRead } from '@/api'
+import { api, call, useRead } from '@/api'
 import { useCan } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import type { Word } from '@/text/command'
-import { someOf, splitList } from '@/text/format'
+import { someOf, splitLines, splitList } from '@/text/format'
 import { actorName, lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
 import { saveFile } from '@/ui/download'
 import type { Values } from '@/ui/Fields'
 import { FileField } from '@/ui/form/FileField'
 import { Notice } from '@/ui/Notice'
+import { parseGrants } from './parseGrants'
 
 type Logins = Pick<Schemas['RingLogins'], 'superuser' | 'applications'>
 
@@ -175,6 +177,17 @@ export function TakeOver({ migration: { name, cluster, awaits, creator } }: { mi
   )
 }
 
+/** What the plan knows of the ring's roles: the tools that CSM has found, and the logins that the run would end. */
+function usePlan(cluster: string, enabled: boolean) {
+  return useQuery({
+    queryKey: ['plan of roles', cluster],
+    queryFn: () => call(api.planSecureMigration, cluster, { body: {} }),
+    enabled,
+    staleTime: 0,
+    gcTime: 0,
+  }).data?.secure
+}
+
 /** The browser makes the passwords, and the user saves them before the cluster gets them. CSM stores none. */
 export function Passwords({
   migration: { name, cluster, secure, awaits, creator, state, back },
@@ -189,6 +202,10 @@ export function Passwords({
   const hadSuperuser = superuserStage === 'done' && !secure?.roles?.length // from before this migration
   const hasOwnSuperuser = useDatabase(cluster)?.hasSuperuser
   const withSuperuser = superuserStage !== 'skipped' && !hadSuperuser
+  const isOffered = (needed || again) && state === 'running' && !back && [actor, subject].includes(creator)
+  const plan = usePlan(cluster, isOffered)
+  const present = [...(secure?.roles ?? []), ...(plan?.roles ?? [])]
+  const found = plan?.applications?.filter((role) => !present.includes(role)) ?? []
   return (
     <Action
       operation={api.setMigrationLogins}
@@ -197,7 +214,7 @@ export function Passwords({
       primary={needed}
       label={!again ? 'Set the passwords' : needed ? 'Confirm the passwords' : 'Add an application'}
       confirmLabel="Send to the cluster"
-      hidden={!(needed || again) || state !== 'running' || back || ![actor, subject].includes(creator)}
+      hidden={!isOffered}
       fields={[
         {
           key: 'source',
@@ -224,47 +241,70 @@ export function Passwords({
           label: 'Roles for applications',
           type: 'list',
           placeholder: 'orders, billing',
-          description: hadSuperuser
-            ? 'Each gets a password. Grant it keyspaces on its page afterwards'
-            : 'Each gets a password and the existing keyspaces, until you narrow it on its page',
+          initial: found.join('\n'),
+          description:
+            found.length > 0 ? `Each gets a password. CSM has found ${someOf(found)}` : 'Each gets a password',
         },
         {
           key: 'keep',
           label: 'Existing logins to keep',
           type: 'list',
-          description: 'If the cluster had no authenticator, all other logins lose their access',
+          pick: plan?.unchosen ?? [],
+          description: plan?.unchosen?.length
+            ? `Otherwise these lose their access: ${someOf(plan.unchosen)}`
+            : 'If the cluster had no authenticator, all other logins lose their access',
           when: () => secure?.stages?.find(({ name }) => name === 'logins')?.state === 'pending',
+        },
+        {
+          key: 'grants',
+          label: 'Their keyspaces',
+          type: 'list',
+          commas: true,
+          placeholder: 'orders=shop,CREATE',
+          description: hadSuperuser
+            ? 'Others get none; medusa gets all'
+            : 'Others get the existing keyspaces and may create more; medusa gets all',
+          when: ({ applications, keep }) => !!(applications || keep),
         },
         {
           key: 'role',
           label: 'Present superuser',
           required: hadSuperuser,
           placeholder: hadSuperuser ? 'admin' : 'Only if cassandra has lost its default password',
-          when: () => !(hadSuperuser && hasOwnSuperuser),
+          when: () => !hasOwnSuperuser,
         },
         { key: 'password', label: 'Its password', type: 'password', required: true, when: ({ role }) => !!role },
       ]}
-      plan={async (values) => complete(values, secure?.roles ?? [])}
+      plan={async (values) => ({
+        ...complete(values, secure?.roles ?? []),
+        grants: parseGrants(splitLines(values.grants)),
+      })}
       showPlan={({ logins, added }) =>
         added.length === 0 ? (
-          <Text>The cluster gets the passwords in your file. Keep that file: CSM has no copy.</Text>
+          <Text>
+            {logins.superuser || logins.applications.length > 0
+              ? 'The cluster gets the passwords in your file. Keep that file: CSM has no copy.'
+              : 'CSM continues with the roles. No password changes.'}
+          </Text>
         ) : (
           <SaveFirst fileName={fileName} logins={logins} added={added}>
             CSM keeps no copy, and asks for this file again before it ends the default login.
           </SaveFirst>
         )
       }
-      body={({ role, password = '', keep }, { logins }) => ({
+      body={({ role, password = '', keep }, { logins, grants }) => ({
         ...logins,
+        grants,
         keep: splitList(keep),
         current: role ? { role, password } : undefined,
       })}
       doneText="The cluster has the passwords"
-      command={({ applications, keep }) => [
+      command={({ applications, keep, grants }) => [
         'cluster',
         'secure',
         lastId(cluster),
         ...[...splitList(applications), ...splitList(keep)].map((role): Word => ['--app', role]),
+        ...splitLines(grants).map((grant): Word => ['--grant', grant]),
       ]}
     />
   )
