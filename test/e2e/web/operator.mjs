@@ -1,4 +1,4 @@
-// An operator adds two clusters of one real Cassandra each: "legacy" has another CA's certificate, and "shop" has no TLS.
+// An operator adds clusters of one real Cassandra each: "legacy" has another CA's certificate, and "shop" and "older" have no TLS.
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -7,6 +7,7 @@ import { dirname } from 'node:path'
 import { after } from 'node:test'
 import { connect } from 'node:tls'
 import { act, browser, button, confirm, field, fill, look, saved, scenario, see, submit, visit } from './browser.mjs'
+import { query } from './cql.mjs'
 import { admin, createUser, eventually, logIn, tenant } from './system.mjs'
 
 const nodes = JSON.parse(process.env.CSM_NODES)
@@ -104,7 +105,11 @@ async function cannotSend(dialog) {
   await dialog.locator('input[type=file]:invalid:focus').waitFor()
 }
 
+const createKeyspace = (name) =>
+  `CREATE KEYSPACE ${name} WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}`
+
 scenario('shop: the operator secures a cluster', async () => {
+  for (const name of ['cart', 'payroll']) await query({ host: nodes.shop.Address }, createKeyspace(name))
   await addCluster('shop', `n1 ${nodes.shop.Address}`, 'restart')
   await eventually(async () => !(await admin(`${tenant}/clusters/shop/migrations:planSecure`, {})).blockers?.length)
   await see(verdict, 'Open to anyone')
@@ -113,6 +118,12 @@ scenario('shop: the operator secures a cluster', async () => {
   await see(await act(page, 'Secure', { Watch: '0s', Reason }, 'Show the plan'), 'each restart is an outage')
   await look(page, 'secure-plan')
   await confirm(page)
+  // This node has no Medusa, so the test adds what the plan would say of one.
+  await page.route('**/migrations:planSecure', async (route) => {
+    const plan = await admin(`${tenant}/clusters/shop/migrations:planSecure`, {})
+    assert.ok(plan.secure.stages.some(({ name, state }) => name === 'superuser' && state === 'pending'))
+    await route.fulfill({ json: { ...plan, secure: { ...plan.secure, applications: ['medusa'] } } })
+  })
   await submit(page, 'Add the names') // its own connections come from 127.0.0.1
   await button(page, 'Set the passwords').waitFor(restarts)
   await page.getByRole('link', { name: 'Clusters 1 waiting' }).waitFor()
@@ -122,8 +133,17 @@ scenario('shop: the operator secures a cluster', async () => {
   await admin(`${name}:takeOver`, { reason: 'night shift' })
   await submit(page, 'Take over', { Reason })
 
-  const dialog = await act(page, 'Set the passwords', { 'Roles for': 'orders' }, 'Show the plan')
+  const dialog = await act(page, 'Set the passwords', {})
+  await see(dialog, 'CSM has found medusa')
+  await page.unroute('**/migrations:planSecure')
+  await fill(dialog, { 'Roles for': 'orders, reports', 'Their keyspaces': 'orders=cart' })
+  await look(page, 'secure-roles')
+  await button(dialog, 'Show the plan').click()
   passwords = await savePasswords(dialog)
+  assert.deepEqual(
+    JSON.parse(passwords).applications.map(({ role }) => role),
+    ['medusa', 'orders', 'reports'],
+  )
   await look(page, 'secure-passwords')
   await giveBack(dialog, passwords)
   await confirm(page)
@@ -192,10 +212,93 @@ scenario('shop: the operator changes the passwords, and Cassandra refuses the pr
   await button(dialog, 'Cancel').click()
 })
 
+const mayUse = page.getByRole('region', { name: 'What it may use' })
+const grant = (target) => mayUse.locator('div:has(> div > b)').filter({ has: page.getByText(target, { exact: true }) })
+
+/** Logs in with the certificate of a bundle, and a password. */
+let secured
+
+scenario('shop: the operator widens and narrows the roles that securing has created', async () => {
+  await visit(page, `/${tenant}/clusters/shop/databaseRoles/orders`)
+  await grant('cart').waitFor()
+  assert.equal(await grant('payroll').count(), 0)
+  await submit(page, 'Grant access', { Keyspace: 'payroll', Permissions: 'SELECT' })
+  await see(mayUse, 'payroll: SELECT')
+  await grant('Functions of cart').waitFor()
+  await look(page, 'role')
+  await submit(grant('cart'), 'Take away')
+  await grant('Functions of cart').waitFor({ state: 'detached' })
+
+  await admin(`${tenant}/applications`, { id: 'reports' })
+  await visit(page, `/${tenant}/applications/reports`)
+  await see(mayUse, 'All keyspaces: CREATE')
+  await look(page, 'application')
+  await submit(grant('All keyspaces'), 'Take away')
+  await submit(grant('payroll'), 'Take away')
+  await grant('payroll').waitFor({ state: 'detached' })
+  const { grants } = await admin(`${tenant}/clusters/shop/databaseRoles/reports`)
+  assert.deepEqual([...new Set(grants.map(({ keyspace }) => keyspace))], ['cart'])
+})
+
+scenario('shop: a later keyspace needs no superuser’s password, and the file may renew itself', async () => {
+  await submit(page, 'Create a bundle', { Cluster: 'shop' })
+  await see(page, /^csm app refresh /)
+  await look(page, 'bundle-renewal')
+  const zip = await saved(page, () => submit(page, 'Download'))
+  const [ca, cert, key] = ['ca.crt', 'cert', 'key'].map((name) => execFileSync('unzip', ['-p', zip, name]))
+  secured = { host: nodes.shop.Address, ca, cert, key }
+  await query(secured, createKeyspace('later'), JSON.parse(passwords).superuser)
+
+  await admin(`${tenant}/applications`, { id: 'search', selfRenewal: false })
+  await visit(page, `/${tenant}/applications/search`)
+  await submit(page, 'Connect', { Keyspaces: 'later' })
+  await see(page, 'The file may not renew itself')
+  await submit(page, 'Allow self-renewal')
+  await see(page, /^csm app refresh /)
+
+  for (const { name } of (await admin(`${tenant}/bundles`)).items) {
+    await visit(page, `/${name}`)
+    await submit(page, 'Revoke')
+  }
+})
+
+scenario('shop: an administrator replaces a lost passwords file', async () => {
+  const administrator = await logIn(await createUser('ann', 'administrator', 'system'))
+  await visit(administrator, `/${tenant}/clusters/shop`)
+  await administrator.getByText('Change the protections').click()
+  const dialog = await act(administrator, 'Replace a lost file', { Superuser: 'admin' }, 'Show the plan')
+  const file = readFileSync(await saved(administrator, () => button(dialog, 'Save the file').click()))
+  await giveBack(dialog, file)
+  await look(administrator, 'lost-passwords')
+  await confirm(administrator)
+  await administrator.context().close()
+
+  const statement = 'LIST ROLES'
+  await query(secured, statement, JSON.parse(file).superuser)
+  await assert.rejects(query(secured, statement, JSON.parse(passwords).superuser), /password are incorrect/)
+})
+
+scenario('shop: a certificate with the node’s address puts the cluster at risk, until it has the exception', async () => {
+  await visit(page, `/${tenant}/applications`)
+  await submit(page, 'Register an application', { Name: 'sidecar', 'IP addr': nodes.shop.Address, 'Names of': 'allowed' })
+  await see(page.getByRole('region', { name: 'Registration' }), 'Names of nodesAllowed')
+  const request = { authority: 'root', template: 'server', serverKey: 'P-384', ips: [nodes.shop.Address] }
+  await admin(`${tenant}/certificates:issue`, request)
+  await submit(page, 'Edit', { 'Names of': 'refused' })
+
+  await visit(page, `/${tenant}/clusters/shop`)
+  await see(verdict, 'could pose as a node')
+  await look(page, 'impostor')
+  await visit(page, `/${tenant}/applications/sidecar`)
+  await submit(page, 'Edit', { 'Names of': 'allowed' })
+  await visit(page, `/${tenant}/clusters/shop`)
+  await see(verdict, /^(Secured|Needs a look)$/) // an earlier scenario has left the notice of a repair
+})
+
 scenario('shop: the operator manages roles', async () => {
   await visit(page, `/${tenant}/clusters/shop/database`)
   await submit(page, 'Check now')
-  assert.match((await submit(page, 'Export'))[0], /orders/)
+  assert.match((await submit(page, 'Export'))[0], /medusa/)
   await submit(page, 'Apply roles', { 'Roles file': 'roles: [{name: billing}]' })
   await see(page.getByRole('row').filter({ hasText: 'billing' }), 'Active')
   await submit(page, 'Observe', { For: '1h' })
@@ -246,4 +349,43 @@ scenario('shop: the operator aborts a restart, and disconnects the database', as
   await submit(page, 'Disconnect')
   await submit(page, 'Show the statements instead')
   await see(page, 'CREATE ROLE')
+})
+
+scenario('older: securing again adds what a cluster lacks, and the operator confirms an unknown login', async () => {
+  const cluster = `${tenant}/clusters/older`
+  await addCluster('older', `n1 ${nodes.older.Address} 127.0.0.1`, 'restart')
+  await eventually(async () => !(await admin(`${cluster}/migrations:planSecure`, {})).blockers?.length)
+  await submit(page, 'Secure', { Watch: '0s', 'Leave out': 'csm-superuser, chosen-access, client-certificates', Reason })
+  await button(page, 'Set the passwords').waitFor(restarts)
+  const dialog = await act(page, 'Set the passwords', { 'Roles for': 'orders' }, 'Show the plan')
+  passwords = await savePasswords(dialog)
+  await giveBack(dialog, passwords)
+  await confirm(page)
+  await button(page, 'Confirm the passwords').waitFor(restarts)
+  await submit(page, 'Confirm the passwords', { File: passwords })
+  await protection('No default password').getByText('On, tested').waitFor(restarts)
+
+  const { superuser } = JSON.parse(passwords)
+  const overTLS = { host: nodes.older.Address, ca: [], rejectUnauthorized: false }
+  await query(overTLS, "CREATE ROLE reporting WITH LOGIN = true AND PASSWORD = 'by-hand'", superuser)
+
+  await page.getByText('Change the protections').click()
+  await look(page, 'older-lacks')
+  await submit(page, 'Secure', { Watch: '0s', 'Leave out': 'client-certificates', Reason })
+  await act(page, 'Set the passwords', { 'Present superuser': superuser.role, 'Its password': superuser.password })
+  await look(page, 'older-passwords')
+  await confirm(page)
+  await button(page, 'Confirm the passwords').waitFor(restarts)
+  await act(page, 'Confirm the passwords', {})
+  await look(page, 'older-confirm')
+  await confirm(page)
+
+  await see(verdict, /reporting/)
+  await look(page, 'older-unknown')
+  await button(verdict, 'Open the database').click()
+  const unknown = page.getByRole('region', { name: 'Unknown logins' })
+  await see(unknown, 'reporting')
+  await look(page, 'unknown-logins')
+  await submit(unknown, 'Confirm')
+  await unknown.waitFor({ state: 'detached' })
 })

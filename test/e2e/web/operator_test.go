@@ -21,13 +21,13 @@ func TestJourneysOnCassandra(t *testing.T) {
 	onlyInFull(t)
 	dist, err := ring.Prepare(t.Context(), "../../../build/cassandra/"+ring.Version, false, func(text string) { t.Log(text) })
 	must(t, err)
-	for _, name := range []string{"legacy", "shop"} {
+	for _, name := range []string{"legacy", "shop", "older"} {
 		t.Run(name, func(t *testing.T) {
 			hosts, err := process.Claim(170, 1, ring.StoragePort, ring.NativePort)
 			must(t, err)
 			t.Cleanup(hosts.Release)
 			r, err := ring.New(dist, ring.Options{Dir: t.TempDir(), Cluster: name, Addresses: []netip.Addr{hosts.Host(1)},
-				Plaintext: name == "shop"})
+				Plaintext: name != "legacy"})
 			must(t, err)
 			t.Cleanup(r.Kill)
 			node := r.Nodes[0]
