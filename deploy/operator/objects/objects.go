@@ -48,8 +48,6 @@ type ApplicationSpec struct {
 	Keystores  bool     `json:"keystores,omitempty"`
 
 	ReaperKeystores bool `json:"reaperKeystores,omitempty"`
-	// AllowNodeNames keeps its value in CSM if it is nil.
-	AllowNodeNames *bool `json:"allowNodeNames,omitempty"`
 }
 
 // BundleSpec describes a Secure Connect Bundle, which the Secret gets.

@@ -23,8 +23,6 @@ type application struct {
 	DNS         []string `json:"dns,omitempty"`
 	IPs         []string `json:"ips,omitempty"`
 	URIs        []string `json:"uris,omitempty"`
-
-	AllowNodeNames *bool `json:"allowNodeNames,omitempty"`
 }
 
 type issueRequest struct {
@@ -104,8 +102,7 @@ func (o operator) syncApplication(ctx context.Context, a *objects.Application) e
 
 func (o operator) registerApplication(ctx context.Context, a *objects.Application) (have application, err error) {
 	name := o.csm.name("applications/" + a.Name)
-	want := application{Description: description(a), Authority: a.Spec.Authority, Owners: a.Spec.Owners, DNS: a.Spec.DNS, IPs: a.Spec.IPs,
-		AllowNodeNames: a.Spec.AllowNodeNames}
+	want := application{Description: description(a), Authority: a.Spec.Authority, Owners: a.Spec.Owners, DNS: a.Spec.DNS, IPs: a.Spec.IPs}
 	switch err = o.csm.get(ctx, name, &have); {
 	case csm.IsNotFound(err):
 		want.ID = a.Name
@@ -124,11 +121,6 @@ func (o operator) registerApplication(ctx context.Context, a *objects.Applicatio
 }
 
 func (a application) differsFrom(want application) bool {
-	isAllowed := a.AllowNodeNames != nil && *a.AllowNodeNames // 1.2.0 omits it
-	if want.AllowNodeNames != nil && *want.AllowNodeNames != isAllowed {
-		return true
-	}
-
 	hasNames := sameSet(a.DNS, want.DNS) && sameSet(a.IPs, want.IPs)
 	return path.Base(a.Authority) != want.Authority || !sameSet(a.Owners, want.Owners) || !hasNames
 }

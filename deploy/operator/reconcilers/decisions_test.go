@@ -56,22 +56,3 @@ func TestUsagesChooseTheTemplate(t *testing.T) {
 		}
 	}
 }
-
-func TestTheExceptionForNodeNamesChangesOnlyIfTheObjectHasIt(t *testing.T) {
-	yes, no := true, false
-	for name, c := range map[string]struct {
-		have, spec *bool
-		want       bool
-	}{
-		"left out":  {&yes, nil, false},
-		"made":      {&no, &yes, true},
-		"ended":     {&yes, &no, true},
-		"unchanged": {&yes, &yes, false},
-		"of 1.2.0":  {nil, &no, false},
-	} {
-		have := application{Authority: "root", AllowNodeNames: c.have}
-		if got := have.differsFrom(application{Authority: "root", AllowNodeNames: c.spec}); got != c.want {
-			t.Errorf("%s: differs is %t, want %t", name, got, c.want)
-		}
-	}
-}

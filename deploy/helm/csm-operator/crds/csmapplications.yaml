@@ -44,7 +44,6 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: set
                   items: {type: string, maxLength: 45, pattern: "^[0-9a-f.:]+$"}
-                allowNodeNames: {type: boolean, description: "Let its certificates have names of Cassandra nodes, so that its pods can pose as those. Without it CSM keeps the present value."}
                 template: {type: string, maxLength: 63, pattern: "^[a-z0-9]([a-z0-9._-]*[a-z0-9])?$", description: "application (the default), server, or a template of the tenant."}
                 validity: {type: string, maxLength: 32, pattern: "^([0-9]+[smhd])+$", description: "Lifetime of a certificate, such as 7d."}
                 secretName: {type: string, maxLength: 253, pattern: "^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$", description: Secret for a key and certificate. Without it none is issued.}
