@@ -149,6 +149,12 @@ func blockCredentials(a *state.Apply, old Admin) error {
 	return nil
 }
 
+// RevokeCertificate is login.Hooks.RevokeCertificate.
+func RevokeCertificate(a *state.Apply, name string) error {
+	_, err := applyRevoke(a, &clusterv1.RevokeAdmin{Name: name})
+	return err
+}
+
 func applyRevoke(a *state.Apply, c *clusterv1.RevokeAdmin) (*clusterv1.Empty, error) {
 	name := resource.Admin(c.Name)
 	old, err := load(a.Context(), a.Querier(), name)

@@ -158,6 +158,13 @@ func sums(leaf *x509.Certificate) (certificate, key []byte) {
 	return c[:], k[:]
 }
 
+// EndPerson is RevokeAdmin for a controller's host, and also ends the person's other accounts. It needs state.Release13.
+func (p *People) EndPerson(ctx context.Context, name, actor, reason string) error {
+	command := &clusterv1.EndPerson{Subject: rest.CertificateSubject(name), FromHost: true}
+	_, err := p.log.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: command})
+	return err
+}
+
 // RevokeAdmin revokes a person's access immediately, on every controller.
 func (p *People) RevokeAdmin(ctx context.Context, name, actor, reason string) error {
 	_, err := p.log.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: &clusterv1.RevokeAdmin{Name: name}})

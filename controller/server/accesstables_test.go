@@ -14,6 +14,7 @@ var decideNoAccess = map[string]string{
 	"tenant_issue_counts": "Apply checks the quota",
 	"login_links":         "only a login reads it, which catches up first",
 	"login_moved_factors": "only a login reads it, which catches up first",
+	"credential_origins":  "only the end of a person reads it, in Apply",
 	"credential_makers":   "only the decision of an approval reads it, in Apply",
 }
 

@@ -8,7 +8,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/ops/report"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 )
 
 // holdings are all places that store the subject of a user for more than the record.
@@ -23,14 +25,17 @@ var holdings = person.Holdings{access.Holding, approval.Holding, bundle.Holding(
 		`UPDATE access_review_items SET login = json_set(login, '$.holder', ?2) WHERE login ->> 'holder' = ?1`)},
 }
 
-var loginHooks = login.Hooks{Forget: access.ForgetSubject, KeepAdministrator: access.KeepAdministrator, Holdings: holdings}
+var loginHooks = login.Hooks{Forget: access.ForgetSubject, KeepAdministrator: access.KeepAdministrator, Holdings: holdings,
+	Made: credentialKinds, RevokeCertificate: access.RevokeCertificate}
 
-// credentialKinds are the resources that work without the user who made them.
+// credentialKinds are the resources that have a credential of their own.
 var credentialKinds = person.Kinds{
 	{Collection: "trustRules", Live: `SELECT name, 'trust rule ' || name, created_by, '' FROM trust_rules
 		LEFT JOIN role_bindings ON subject = 'trustrule:' || tenant || substr(name, length('tenants//trustRules/' || tenant))`},
 	{Collection: "apiKeys", Live: `SELECT 'system/apiKeys/' || id, 'API key ' || id || ' of ' || user, '', user
-		FROM login_api_keys WHERE expire_time > ?1`},
+		FROM login_api_keys WHERE expire_time > ?1`, End: login.Hooks{Forget: access.ForgetSubject}.EndAPIKey},
+	{Collection: "loginLinks", Live: `SELECT '` + login.LinkPrefix + `' || user, 'login link of ' || user, '', user
+		FROM login_links WHERE expire_time > ?1`, End: login.EndLink},
 	{Collection: "bundles", Live: `SELECT name, 'bundle ' || name, owner, '' FROM bundles WHERE until_ms = 0
 		AND name IN (SELECT bundle FROM bundle_versions WHERE state IN ('creating', 'waiting', 'active'))`},
 	{Collection: "acmeKeys", Live: `SELECT directory || '/acmeKeys/' || id, 'ACME key ' || id || ' of ' || directory, actor, ''
@@ -38,9 +43,9 @@ var credentialKinds = person.Kinds{
 		UNION ALL SELECT directory || '/acmeKeys/' || binding_key, 'ACME account ' || id || ' of ' || directory, '', ''
 		FROM acme_accounts WHERE binding_key <> '' AND NOT deactivated`},
 	{Collection: "controllerJoinTokens", Live: `SELECT 'system/controllerJoinTokens/' || id, 'controller join token ' || id, created_by, ''
-		FROM controller_join_tokens WHERE expires_ms > ?1 AND used < uses`},
+		FROM controller_join_tokens WHERE expires_ms > ?1 AND used < uses`, End: members.RevokeToken},
 	{Collection: "joinTokens", Live: `SELECT name, 'join token ' || name, creator, '' FROM node_tokens
-		WHERE expires_ms > ?1 AND used < uses AND NOT revoked`},
+		WHERE expires_ms > ?1 AND used < uses AND NOT revoked`, End: joining.RevokeToken},
 	{Collection: "podRules", Live: `SELECT name, 'pod rule ' || name, '', '' FROM pod_rules`},
 	{Collection: "channels", Live: `SELECT name, 'channel ' || name, '', '' FROM channels`},
 	{Collection: "users", Live: `SELECT 'system/users/' || id, 'local user ' || username, '', id FROM login_users

@@ -122,7 +122,7 @@ func TestAControllerIsMadeRunsAndComesBack(t *testing.T) {
 	if code, body := ask(t, cfg, bob, "/v1/tenants/default/authorities"); code != http.StatusOK {
 		t.Fatalf("the second administrator: %d %s", code, body)
 	}
-	if err := localadmin.Revoke(ctx, cfg, "bob", "test"); err != nil {
+	if err := localadmin.Revoke(ctx, cfg, "bob", "test", false); err != nil {
 		t.Fatal(err)
 	}
 	if code, _ := ask(t, cfg, bob, "/v1/whoami"); code != http.StatusForbidden && code != http.StatusUnauthorized {
@@ -166,7 +166,7 @@ func TestAViewerIsMadeBesideTheAdministrators(t *testing.T) {
 	if code, _ := ask(t, cfg, filepath.Join(dir, "nagiosviewer.pem"), "/v1/system"); code != http.StatusUnauthorized {
 		t.Errorf("the replaced key: %d", code)
 	}
-	if err := localadmin.Revoke(ctx, cfg, "nagios", "test"); err != nil {
+	if err := localadmin.Revoke(ctx, cfg, "nagios", "test", false); err != nil {
 		t.Fatal(err)
 	}
 	if code, _ := ask(t, cfg, filepath.Join(dir, "nagios.pem"), "/v1/system"); code != http.StatusForbidden {

@@ -21127,6 +21127,13 @@ components:
           examples:
             - ada@example.org
           type: string
+        endedAccounts:
+          description: those of samePerson that are disabled or revoked; not in lists
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         etag:
           type: string
         factors:
@@ -28552,7 +28559,60 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: 'Disable a user: sessions end, and API keys stop working'
+      summary: Disable a user, and end the person's other accounts, API keys, links and join tokens
+      tags:
+        - users
+      x-csm-permission: user:disable
+  /v1/system/users/{user}:disableAccount:
+    post:
+      operationId: disableAccountUser
+      parameters:
+        - $ref: '#/components/parameters/user'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/User'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: 'Disable only this account of a person: its sessions and API keys end'
       tags:
         - users
       x-csm-permission: user:disable

@@ -108,10 +108,22 @@ func (hooks Hooks) disable(a *state.Apply, u User, by string) error {
 		e.Severity = events.Medium // only an administrator can enable the user again
 	}
 	a.Record(e)
-	return errors.Join(logOut(a, u.ID, ""), updateUser(a, u.ID, `disabled_by = ?,`, by), hooks.Holdings.Stop(a, u.Subject()))
+
+	if by == byDirectory { // the person has left; mere disuse must not stop a program that her key has set up
+		if err := hooks.Made.End(a, u.Subject()); err != nil {
+			return err
+		}
+	}
+	return errors.Join(logOut(a, u.ID, ""), hooks.endKeys(a, u), updateUser(a, u.ID, `disabled_by = ?,`, by), hooks.Holdings.Stop(a, u.Subject()))
 }
 
-func enable(a *state.Apply, u User) error {
+func (hooks Hooks) enable(a *state.Apply, u User) error {
+	if u.DisabledBy != "" { // a user who was disabled before state.Release13 still has keys
+		if err := hooks.endKeys(a, u); err != nil {
+			return err
+		}
+	}
+
 	record(a, userEnabled, u)
 	a.Touch(state.Signalled, credentialsChanged)
 	return updateUser(a, u.ID, `disabled_by = '', active_time = ?,`, a.Now.UnixMilli())
@@ -146,7 +158,7 @@ func (hooks Hooks) changeUser(a *state.Apply, c *clusterv1.ChangeUser) (*cluster
 	case clusterv1.ChangeUser_ACTION_DISABLE:
 		err = hooks.disableByAdministrator(a, u)
 	case clusterv1.ChangeUser_ACTION_ENABLE:
-		err = enable(a, u)
+		err = hooks.enable(a, u)
 	case clusterv1.ChangeUser_ACTION_UNLOCK:
 		record(a, userUnlocked, u)
 		err = updateUser(a, u.ID, unlocked)
@@ -171,7 +183,7 @@ func (hooks Hooks) delete(a *state.Apply, u User) error {
 			return err
 		}
 	}
-	if err := logOut(a, u.ID, ""); err != nil {
+	if err := errors.Join(logOut(a, u.ID, ""), hooks.Made.End(a, u.Subject())); err != nil {
 		return err
 	}
 	if err := hooks.deleteAPIKeys(a, `user = ?`, u.ID); err != nil {
@@ -216,7 +228,7 @@ func applyCreateLink(a *state.Apply, c *clusterv1.CreateLoginLink) (*clusterv1.E
 		VALUES (?1, ?2, ?3)
 		ON CONFLICT (user) DO UPDATE SET sha256 = ?2, expire_time = ?3`, u.ID, c.Sha256, a.Now.UnixMilli()+c.LifetimeMs)
 	record(a, linkCreated, u)
-	return &clusterv1.Empty{}, errors.Join(err, person.AddMaker(a, u.Name()))
+	return &clusterv1.Empty{}, errors.Join(err, person.AddMaker(a, u.Name()), person.SetOrigins(a, LinkPrefix+u.ID))
 }
 
 // loadCredentialOwner returns a user who may get links or API keys. A directory's user may not, because such a

@@ -285,10 +285,6 @@ func TestAnAPIKeyIsLimitedExpiresAndCostsOneWriteAnHour(t *testing.T) {
 	if k, _ = f.APIKey(f.ctx, k.ID); f.Log.Store.Applied() != before+2 || f.Log.Clock.Since(k.UseTime) != time.Hour {
 		t.Errorf("%d writes, last use %s", f.Log.Store.Applied()-before, k.UseTime)
 	}
-	f.change(clusterv1.ChangeUser_ACTION_DISABLE)
-	f.refused("user-disabled")(f.other.Authenticate(f.ctx, key))
-	f.change(clusterv1.ChangeUser_ACTION_ENABLE)
-	f.ok(f.other.Authenticate(f.ctx, key))
 	f.pass(day)
 	f.refused("api-key-expired")(f.other.Authenticate(f.ctx, key))
 	f.pass(30 * day)

@@ -141,6 +141,10 @@ type Hooks struct {
 	KeepAdministrator func(a *state.Apply, change func() error) error
 	// Holdings follow a user who is renamed, disabled or deleted.
 	Holdings person.Holdings
+	// Made are the kinds of credentials that a person can hand on.
+	Made person.Kinds
+	// RevokeCertificate ends the client certificate of a name.
+	RevokeCertificate func(a *state.Apply, name string) error
 }
 
 // Module returns this package's tables and commands for the state machine.
@@ -159,6 +163,7 @@ func Module(hooks Hooks) state.Module {
 			state.HandleSince(r, schemaLogins, hooks.syncUser)
 			state.HandleSince(r, person.Schema, hooks.disableLeaver)
 			state.HandleSince(r, schemaLogins, hooks.changeUser)
+			state.HandleSince(r, state.Release13, hooks.endPerson)
 			state.HandleSince(r, schemaLogins, applySetPassword)
 			state.HandleSince(r, erasure.Schema, applySealHashes)
 			state.HandleSince(r, schemaLogins, applyFailure)
@@ -174,6 +179,7 @@ func Module(hooks Hooks) state.Module {
 			state.HandleSince(r, schemaLogins, applyAddTokenKey)
 			state.HandleSince(r, schemaLogins, hooks.prune)
 			r.Audit(&clusterv1.UpdateUser{}, userUpdated)
+			r.Audit(&clusterv1.EndPerson{}, userDisabled)
 			// The Service reports refused logins itself, so that a flood of them is summarised.
 			r.Routine(&clusterv1.StartSession{}, &clusterv1.RecordLoginFailure{}, &clusterv1.RefreshSession{},
 				&clusterv1.RecordAPIKeyUse{}, &clusterv1.PruneLogins{}, &clusterv1.DisableLeaver{})

@@ -175,7 +175,7 @@ func (hooks Hooks) recognise(a *state.Apply, present User) (known bool, _ error)
 	case disabledBy != "":
 		return true, hooks.disable(a, present, disabledBy)
 	}
-	return true, enable(a, present)
+	return true, hooks.enable(a, present)
 }
 
 // rename moves a user to a new ID and subject, and ends the sessions. A user that already has that ID keeps its own

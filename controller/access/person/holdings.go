@@ -43,6 +43,11 @@ func (all Holdings) Rename(a *state.Apply, from, to string) error {
 			return err
 		}
 	}
+	if a.InForce(state.Release13) {
+		if err := RenameBy(`UPDATE OR REPLACE credential_origins SET subject = ?2 WHERE subject = ?1`)(a, from, to); err != nil {
+			return err
+		}
+	}
 	return RenameBy(`UPDATE OR REPLACE person_links SET subject = ?2 WHERE subject = ?1`,
 		`UPDATE OR REPLACE credential_makers SET maker = ?2 WHERE maker = ?1`)(a, from, to)
 }

@@ -20,6 +20,8 @@ type Kind struct {
 	// The actor stands in for the maker of a resource that an earlier release created. The user is the one with whom the
 	// resource stops anyway. Both may be empty. Apply runs the query too, so a change of the names needs a schema number.
 	Live string
+	// End is set if the resource ends with its origins.
+	End func(a *state.Apply, name string) error
 }
 
 func (k Kind) withLive() string { return `WITH live (name, label, actor, user) AS (` + k.Live + `) ` }
@@ -43,9 +45,17 @@ func (kinds Kinds) recordCreation(a *state.Apply, name string) error {
 			AND name NOT IN (SELECT name FROM live)`, a.Now.UnixMilli(), collection); err != nil {
 			return err
 		}
+		if err := kinds.pruneOrigins(a); err != nil {
+			return err
+		}
 	}
 	if _, err := a.Exec(`DELETE FROM credential_makers WHERE name = ?`, name); err != nil {
 		return err
+	}
+	if kinds[i].End != nil {
+		if err := SetOrigins(a, name); err != nil {
+			return err
+		}
 	}
 	return AddMaker(a, name)
 }
@@ -70,12 +80,11 @@ func usersBehind(ctx context.Context, q state.Querier, actor string) ([]string, 
 	case "user":
 		return []string{actor}, nil
 	case "apikey":
-		owner, err := state.Collect(ctx, q, scanSubject,
-			`SELECT source, username FROM login_users WHERE id = (SELECT user FROM login_api_keys WHERE id = ?)`, id)
+		owner, err := ownerOfKey(ctx, q, id)
 		if err != nil {
 			return nil, err
 		}
-		makers, err := makersOf(ctx, q, "system/apiKeys/"+id)
+		makers, err := makersOf(ctx, q, apiKeys+id)
 		return append(owner, makers...), err
 	case "trustrule":
 		id, _, _ = strings.Cut(id, "#")
@@ -83,6 +92,12 @@ func usersBehind(ctx context.Context, q state.Querier, actor string) ([]string, 
 		return makersOf(ctx, q, resource.Tenant(tenant)+"/trustRules/"+rule)
 	}
 	return nil, nil
+}
+
+// ownerOfKey returns the subject of an API key's user, or none.
+func ownerOfKey(ctx context.Context, q state.Querier, id string) ([]string, error) {
+	return state.Collect(ctx, q, scanSubject,
+		`SELECT source, username FROM login_users WHERE id = (SELECT user FROM login_api_keys WHERE id = ?)`, id)
 }
 
 func makersOf(ctx context.Context, q state.Querier, name string) ([]string, error) {

@@ -49,6 +49,24 @@ func Accounts(ctx context.Context, q state.Querier, subject string) ([]string, e
 	return all, nil
 }
 
+// Own returns a subject, followed by the accounts that end with it: its namesake, and those that an administrator has linked. It leaves
+// out a mere match of name and e-mail address, which another source could claim. Some of the accounts may not exist.
+func Own(ctx context.Context, q state.Querier, subject string) ([]string, error) {
+	all := []string{subject}
+	for i := 0; i < len(all); i++ {
+		linked, err := Links(ctx, q, all[i])
+		if err != nil {
+			return nil, err
+		}
+		for _, other := range append(linked, namesake(all[i])) {
+			if !slices.Contains(all, other) {
+				all = append(all, other)
+			}
+		}
+	}
+	return all, nil
+}
+
 // namesake pairs a local user with the client certificate of the same name, because an administrator often has both.
 func namesake(subject string) string {
 	switch kind, name, _ := strings.Cut(subject, ":"); {

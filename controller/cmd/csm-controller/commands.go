@@ -77,12 +77,14 @@ func adminCommand() *cobra.Command {
 	add.Flags().StringVar(&role, "role", "",
 		"admin, viewer, or none for use with csm access grant (default: the current roles; admin for a new name)")
 	add.Flags().StringVar(&out, "out", "", "output file (default NAME.pem)")
+	var onlyThisAccount bool
 	revoke := &cobra.Command{
 		Use: "revoke NAME", Short: "Revoke the access of a person on every controller", Args: cobra.ExactArgs(1),
+		Long:    "This also disables the user of that name and the person's linked accounts, and ends their API keys, links and join tokens.",
 		Example: "  csm-controller admin revoke alice --reason 'left the team'",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withConfig(cmd, func(ctx context.Context, g *cli.Global, cfg settings.Config) error {
-				if err := localadmin.Revoke(ctx, cfg, args[0], reason); err != nil {
+				if err := localadmin.Revoke(ctx, cfg, args[0], reason, onlyThisAccount); err != nil {
 					return err
 				}
 				g.Say("%s is revoked", args[0])
@@ -91,6 +93,7 @@ func adminCommand() *cobra.Command {
 		},
 	}
 	revoke.Flags().StringVar(&reason, "reason", "", "reason, for the audit log")
+	revoke.Flags().BoolVar(&onlyThisAccount, "only-this-account", false, "revoke only the certificate, for example after its file was lost")
 	group.AddCommand(add, revoke)
 	return group
 }

@@ -299,6 +299,12 @@ func ensureTokenNode(a *state.Apply, c *clusterv1.CreateNodeToken, node string) 
 	return nil
 }
 
+// RevokeToken revokes a join token within another command.
+func RevokeToken(a *state.Apply, name string) error {
+	_, err := applyRevokeNodeToken(a, &clusterv1.RevokeNodeToken{Name: name})
+	return err
+}
+
 func applyRevokeNodeToken(a *state.Apply, c *clusterv1.RevokeNodeToken) (*clusterv1.Empty, error) {
 	res, err := a.Exec(`UPDATE node_tokens SET revoked = 1, revision = ? WHERE name = ?`, a.Index, c.Name)
 	if err != nil {

@@ -4812,6 +4812,7 @@ type User struct {
 	DisabledBy        string    `json:"disabledBy,omitzero"`  // (known values: administrator, inactivity, directory, absence)
 	DisplayName       string    `json:"displayName,omitzero"`
 	Email             string    `json:"email,omitzero"`
+	EndedAccounts     []string  `json:"endedAccounts,omitzero"` // those of samePerson that are disabled or revoked; not in lists
 	ETag              string    `json:"etag"`
 	Factors           []Factor  `json:"factors,omitzero"` // not in lists
 	Failures          int       `json:"failures"`         // failed logins in a row

@@ -101,7 +101,7 @@ func Add(ctx context.Context, cfg settings.Config, name, role, out string) (Resu
 }
 
 // Revoke revokes all access of a person.
-func Revoke(ctx context.Context, cfg settings.Config, name, reason string) error {
-	_, err := call(ctx, datadir.Dir(cfg.DataDir), "/admins/revoke", adminRequest{Name: name, Reason: reason})
+func Revoke(ctx context.Context, cfg settings.Config, name, reason string, onlyThisAccount bool) error {
+	_, err := call(ctx, datadir.Dir(cfg.DataDir), "/admins/revoke", adminRequest{Name: name, Reason: reason, OnlyThisAccount: onlyThisAccount})
 	return err
 }

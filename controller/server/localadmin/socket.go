@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/localkek"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/ports"
@@ -38,6 +39,8 @@ type adminRequest struct {
 	Role   string `json:"role,omitempty"`
 	CSR    []byte `json:"csr,omitempty"`
 	Reason string `json:"reason,omitempty"`
+	// OnlyThisAccount leaves the person's other accounts out of a revocation.
+	OnlyThisAccount bool `json:"onlyThisAccount,omitempty"`
 	// Shares are the custodians' shares that unseal this controller.
 	Shares []string `json:"shares,omitempty"`
 }
@@ -156,7 +159,10 @@ func (d *Socket) add(ctx context.Context, req adminRequest) (adminResponse, erro
 }
 
 func (d *Socket) revoke(ctx context.Context, req adminRequest) (adminResponse, error) {
-	return adminResponse{}, d.dom.People.RevokeAdmin(ctx, req.Name, localActor, req.Reason)
+	if req.OnlyThisAccount || !d.dom.Store.InForce(state.Release13) {
+		return adminResponse{}, d.dom.People.RevokeAdmin(ctx, req.Name, localActor, req.Reason)
+	}
+	return adminResponse{}, d.dom.People.EndPerson(ctx, req.Name, localActor, req.Reason)
 }
 
 const unsealPath = "/unseal"

@@ -597,6 +597,61 @@ func (x *ChangeUser) GetAction() ChangeUser_Action {
 	return ChangeUser_ACTION_UNSPECIFIED
 }
 
+// EndPerson ends an account, the person's other accounts, and the credentials that come from them.
+type EndPerson struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A user, or the holder of a client certificate.
+	Subject string `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	// The command comes from a controller's local socket, which can always create an administrator. So none needs to remain.
+	FromHost      bool `protobuf:"varint,2,opt,name=from_host,json=fromHost,proto3" json:"from_host,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndPerson) Reset() {
+	*x = EndPerson{}
+	mi := &file_cluster_v1_login_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndPerson) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndPerson) ProtoMessage() {}
+
+func (x *EndPerson) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_login_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndPerson.ProtoReflect.Descriptor instead.
+func (*EndPerson) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *EndPerson) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *EndPerson) GetFromHost() bool {
+	if x != nil {
+		return x.FromHost
+	}
+	return false
+}
+
 // SetUserPassword replaces a password and ends the user's sessions.
 type SetUserPassword struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -613,7 +668,7 @@ type SetUserPassword struct {
 
 func (x *SetUserPassword) Reset() {
 	*x = SetUserPassword{}
-	mi := &file_cluster_v1_login_proto_msgTypes[8]
+	mi := &file_cluster_v1_login_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -625,7 +680,7 @@ func (x *SetUserPassword) String() string {
 func (*SetUserPassword) ProtoMessage() {}
 
 func (x *SetUserPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[8]
+	mi := &file_cluster_v1_login_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -638,7 +693,7 @@ func (x *SetUserPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserPassword.ProtoReflect.Descriptor instead.
 func (*SetUserPassword) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SetUserPassword) GetId() string {
@@ -686,7 +741,7 @@ type SealPasswordHashes struct {
 
 func (x *SealPasswordHashes) Reset() {
 	*x = SealPasswordHashes{}
-	mi := &file_cluster_v1_login_proto_msgTypes[9]
+	mi := &file_cluster_v1_login_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -698,7 +753,7 @@ func (x *SealPasswordHashes) String() string {
 func (*SealPasswordHashes) ProtoMessage() {}
 
 func (x *SealPasswordHashes) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[9]
+	mi := &file_cluster_v1_login_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -711,7 +766,7 @@ func (x *SealPasswordHashes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPasswordHashes.ProtoReflect.Descriptor instead.
 func (*SealPasswordHashes) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SealPasswordHashes) GetUsers() []*SealedHashes {
@@ -733,7 +788,7 @@ type SealedHashes struct {
 
 func (x *SealedHashes) Reset() {
 	*x = SealedHashes{}
-	mi := &file_cluster_v1_login_proto_msgTypes[10]
+	mi := &file_cluster_v1_login_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -745,7 +800,7 @@ func (x *SealedHashes) String() string {
 func (*SealedHashes) ProtoMessage() {}
 
 func (x *SealedHashes) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[10]
+	mi := &file_cluster_v1_login_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -758,7 +813,7 @@ func (x *SealedHashes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealedHashes.ProtoReflect.Descriptor instead.
 func (*SealedHashes) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SealedHashes) GetId() string {
@@ -797,7 +852,7 @@ type RecordLoginFailure struct {
 
 func (x *RecordLoginFailure) Reset() {
 	*x = RecordLoginFailure{}
-	mi := &file_cluster_v1_login_proto_msgTypes[11]
+	mi := &file_cluster_v1_login_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +864,7 @@ func (x *RecordLoginFailure) String() string {
 func (*RecordLoginFailure) ProtoMessage() {}
 
 func (x *RecordLoginFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[11]
+	mi := &file_cluster_v1_login_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +877,7 @@ func (x *RecordLoginFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLoginFailure.ProtoReflect.Descriptor instead.
 func (*RecordLoginFailure) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{11}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RecordLoginFailure) GetId() string {
@@ -881,7 +936,7 @@ type AddUserFactor struct {
 
 func (x *AddUserFactor) Reset() {
 	*x = AddUserFactor{}
-	mi := &file_cluster_v1_login_proto_msgTypes[12]
+	mi := &file_cluster_v1_login_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -893,7 +948,7 @@ func (x *AddUserFactor) String() string {
 func (*AddUserFactor) ProtoMessage() {}
 
 func (x *AddUserFactor) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[12]
+	mi := &file_cluster_v1_login_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -906,7 +961,7 @@ func (x *AddUserFactor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddUserFactor.ProtoReflect.Descriptor instead.
 func (*AddUserFactor) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{12}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AddUserFactor) GetUser() string {
@@ -978,7 +1033,7 @@ type RemoveUserFactor struct {
 
 func (x *RemoveUserFactor) Reset() {
 	*x = RemoveUserFactor{}
-	mi := &file_cluster_v1_login_proto_msgTypes[13]
+	mi := &file_cluster_v1_login_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -990,7 +1045,7 @@ func (x *RemoveUserFactor) String() string {
 func (*RemoveUserFactor) ProtoMessage() {}
 
 func (x *RemoveUserFactor) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[13]
+	mi := &file_cluster_v1_login_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1003,7 +1058,7 @@ func (x *RemoveUserFactor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveUserFactor.ProtoReflect.Descriptor instead.
 func (*RemoveUserFactor) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{13}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RemoveUserFactor) GetUser() string {
@@ -1039,7 +1094,7 @@ type CreateLoginLink struct {
 
 func (x *CreateLoginLink) Reset() {
 	*x = CreateLoginLink{}
-	mi := &file_cluster_v1_login_proto_msgTypes[14]
+	mi := &file_cluster_v1_login_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1106,7 @@ func (x *CreateLoginLink) String() string {
 func (*CreateLoginLink) ProtoMessage() {}
 
 func (x *CreateLoginLink) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[14]
+	mi := &file_cluster_v1_login_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1119,7 @@ func (x *CreateLoginLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateLoginLink.ProtoReflect.Descriptor instead.
 func (*CreateLoginLink) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{14}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CreateLoginLink) GetUser() string {
@@ -1102,7 +1157,7 @@ type FactorProof struct {
 
 func (x *FactorProof) Reset() {
 	*x = FactorProof{}
-	mi := &file_cluster_v1_login_proto_msgTypes[15]
+	mi := &file_cluster_v1_login_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1114,7 +1169,7 @@ func (x *FactorProof) String() string {
 func (*FactorProof) ProtoMessage() {}
 
 func (x *FactorProof) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[15]
+	mi := &file_cluster_v1_login_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1127,7 +1182,7 @@ func (x *FactorProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FactorProof.ProtoReflect.Descriptor instead.
 func (*FactorProof) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{15}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FactorProof) GetId() string {
@@ -1177,7 +1232,7 @@ type StartSession struct {
 
 func (x *StartSession) Reset() {
 	*x = StartSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[16]
+	mi := &file_cluster_v1_login_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1244,7 @@ func (x *StartSession) String() string {
 func (*StartSession) ProtoMessage() {}
 
 func (x *StartSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[16]
+	mi := &file_cluster_v1_login_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1257,7 @@ func (x *StartSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSession.ProtoReflect.Descriptor instead.
 func (*StartSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{16}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *StartSession) GetId() string {
@@ -1314,7 +1369,7 @@ type RefreshSession struct {
 
 func (x *RefreshSession) Reset() {
 	*x = RefreshSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[17]
+	mi := &file_cluster_v1_login_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1381,7 @@ func (x *RefreshSession) String() string {
 func (*RefreshSession) ProtoMessage() {}
 
 func (x *RefreshSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[17]
+	mi := &file_cluster_v1_login_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1394,7 @@ func (x *RefreshSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshSession.ProtoReflect.Descriptor instead.
 func (*RefreshSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{17}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RefreshSession) GetId() string {
@@ -1395,7 +1450,7 @@ type RefreshSessionReply struct {
 
 func (x *RefreshSessionReply) Reset() {
 	*x = RefreshSessionReply{}
-	mi := &file_cluster_v1_login_proto_msgTypes[18]
+	mi := &file_cluster_v1_login_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1407,7 +1462,7 @@ func (x *RefreshSessionReply) String() string {
 func (*RefreshSessionReply) ProtoMessage() {}
 
 func (x *RefreshSessionReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[18]
+	mi := &file_cluster_v1_login_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1420,7 +1475,7 @@ func (x *RefreshSessionReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshSessionReply.ProtoReflect.Descriptor instead.
 func (*RefreshSessionReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{18}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RefreshSessionReply) GetGeneration() uint64 {
@@ -1449,7 +1504,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[19]
+	mi := &file_cluster_v1_login_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1461,7 +1516,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[19]
+	mi := &file_cluster_v1_login_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1474,7 +1529,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{19}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EndSession) GetId() string {
@@ -1509,7 +1564,7 @@ type CreateAPIKey struct {
 
 func (x *CreateAPIKey) Reset() {
 	*x = CreateAPIKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[20]
+	mi := &file_cluster_v1_login_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1521,7 +1576,7 @@ func (x *CreateAPIKey) String() string {
 func (*CreateAPIKey) ProtoMessage() {}
 
 func (x *CreateAPIKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[20]
+	mi := &file_cluster_v1_login_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1534,7 +1589,7 @@ func (x *CreateAPIKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAPIKey.ProtoReflect.Descriptor instead.
 func (*CreateAPIKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{20}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CreateAPIKey) GetId() string {
@@ -1603,7 +1658,7 @@ type DeleteAPIKey struct {
 
 func (x *DeleteAPIKey) Reset() {
 	*x = DeleteAPIKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[21]
+	mi := &file_cluster_v1_login_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1670,7 @@ func (x *DeleteAPIKey) String() string {
 func (*DeleteAPIKey) ProtoMessage() {}
 
 func (x *DeleteAPIKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[21]
+	mi := &file_cluster_v1_login_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1683,7 @@ func (x *DeleteAPIKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAPIKey.ProtoReflect.Descriptor instead.
 func (*DeleteAPIKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{21}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DeleteAPIKey) GetId() string {
@@ -1650,7 +1705,7 @@ type RecordAPIKeyUse struct {
 
 func (x *RecordAPIKeyUse) Reset() {
 	*x = RecordAPIKeyUse{}
-	mi := &file_cluster_v1_login_proto_msgTypes[22]
+	mi := &file_cluster_v1_login_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1717,7 @@ func (x *RecordAPIKeyUse) String() string {
 func (*RecordAPIKeyUse) ProtoMessage() {}
 
 func (x *RecordAPIKeyUse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[22]
+	mi := &file_cluster_v1_login_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1730,7 @@ func (x *RecordAPIKeyUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordAPIKeyUse.ProtoReflect.Descriptor instead.
 func (*RecordAPIKeyUse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{22}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RecordAPIKeyUse) GetIds() []string {
@@ -1709,7 +1764,7 @@ type AddTokenKey struct {
 
 func (x *AddTokenKey) Reset() {
 	*x = AddTokenKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[23]
+	mi := &file_cluster_v1_login_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1776,7 @@ func (x *AddTokenKey) String() string {
 func (*AddTokenKey) ProtoMessage() {}
 
 func (x *AddTokenKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[23]
+	mi := &file_cluster_v1_login_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1789,7 @@ func (x *AddTokenKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenKey.ProtoReflect.Descriptor instead.
 func (*AddTokenKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{23}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AddTokenKey) GetId() string {
@@ -1783,7 +1838,7 @@ type PruneLogins struct {
 
 func (x *PruneLogins) Reset() {
 	*x = PruneLogins{}
-	mi := &file_cluster_v1_login_proto_msgTypes[24]
+	mi := &file_cluster_v1_login_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1795,7 +1850,7 @@ func (x *PruneLogins) String() string {
 func (*PruneLogins) ProtoMessage() {}
 
 func (x *PruneLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[24]
+	mi := &file_cluster_v1_login_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1808,7 +1863,7 @@ func (x *PruneLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLogins.ProtoReflect.Descriptor instead.
 func (*PruneLogins) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{24}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PruneLogins) GetUnusedMs() int64 {
@@ -1871,7 +1926,10 @@ const file_cluster_v1_login_proto_rawDesc = "" +
 	"\rACTION_UNLOCK\x10\x03\x12\x11\n" +
 	"\rACTION_DELETE\x10\x04\x12\x12\n" +
 	"\x0eACTION_LOG_OUT\x10\x05\x12\x14\n" +
-	"\x10ACTION_RESET_MFA\x10\x06\"\x9d\x01\n" +
+	"\x10ACTION_RESET_MFA\x10\x06\"K\n" +
+	"\tEndPerson\x12!\n" +
+	"\asubject\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\asubject\x12\x1b\n" +
+	"\tfrom_host\x18\x02 \x01(\bR\bfromHost\"\x9d\x01\n" +
 	"\x0fSetUserPassword\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12#\n" +
@@ -1992,7 +2050,7 @@ func file_cluster_v1_login_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_v1_login_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_v1_login_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_cluster_v1_login_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_cluster_v1_login_proto_goTypes = []any{
 	(ChangeUser_Action)(0),          // 0: csm.cluster.v1.ChangeUser.Action
 	(*AwaitRevocationRequest)(nil),  // 1: csm.cluster.v1.AwaitRevocationRequest
@@ -2003,29 +2061,30 @@ var file_cluster_v1_login_proto_goTypes = []any{
 	(*DisableLeaver)(nil),           // 6: csm.cluster.v1.DisableLeaver
 	(*SyncUser)(nil),                // 7: csm.cluster.v1.SyncUser
 	(*ChangeUser)(nil),              // 8: csm.cluster.v1.ChangeUser
-	(*SetUserPassword)(nil),         // 9: csm.cluster.v1.SetUserPassword
-	(*SealPasswordHashes)(nil),      // 10: csm.cluster.v1.SealPasswordHashes
-	(*SealedHashes)(nil),            // 11: csm.cluster.v1.SealedHashes
-	(*RecordLoginFailure)(nil),      // 12: csm.cluster.v1.RecordLoginFailure
-	(*AddUserFactor)(nil),           // 13: csm.cluster.v1.AddUserFactor
-	(*RemoveUserFactor)(nil),        // 14: csm.cluster.v1.RemoveUserFactor
-	(*CreateLoginLink)(nil),         // 15: csm.cluster.v1.CreateLoginLink
-	(*FactorProof)(nil),             // 16: csm.cluster.v1.FactorProof
-	(*StartSession)(nil),            // 17: csm.cluster.v1.StartSession
-	(*RefreshSession)(nil),          // 18: csm.cluster.v1.RefreshSession
-	(*RefreshSessionReply)(nil),     // 19: csm.cluster.v1.RefreshSessionReply
-	(*EndSession)(nil),              // 20: csm.cluster.v1.EndSession
-	(*CreateAPIKey)(nil),            // 21: csm.cluster.v1.CreateAPIKey
-	(*DeleteAPIKey)(nil),            // 22: csm.cluster.v1.DeleteAPIKey
-	(*RecordAPIKeyUse)(nil),         // 23: csm.cluster.v1.RecordAPIKeyUse
-	(*AddTokenKey)(nil),             // 24: csm.cluster.v1.AddTokenKey
-	(*PruneLogins)(nil),             // 25: csm.cluster.v1.PruneLogins
+	(*EndPerson)(nil),               // 9: csm.cluster.v1.EndPerson
+	(*SetUserPassword)(nil),         // 10: csm.cluster.v1.SetUserPassword
+	(*SealPasswordHashes)(nil),      // 11: csm.cluster.v1.SealPasswordHashes
+	(*SealedHashes)(nil),            // 12: csm.cluster.v1.SealedHashes
+	(*RecordLoginFailure)(nil),      // 13: csm.cluster.v1.RecordLoginFailure
+	(*AddUserFactor)(nil),           // 14: csm.cluster.v1.AddUserFactor
+	(*RemoveUserFactor)(nil),        // 15: csm.cluster.v1.RemoveUserFactor
+	(*CreateLoginLink)(nil),         // 16: csm.cluster.v1.CreateLoginLink
+	(*FactorProof)(nil),             // 17: csm.cluster.v1.FactorProof
+	(*StartSession)(nil),            // 18: csm.cluster.v1.StartSession
+	(*RefreshSession)(nil),          // 19: csm.cluster.v1.RefreshSession
+	(*RefreshSessionReply)(nil),     // 20: csm.cluster.v1.RefreshSessionReply
+	(*EndSession)(nil),              // 21: csm.cluster.v1.EndSession
+	(*CreateAPIKey)(nil),            // 22: csm.cluster.v1.CreateAPIKey
+	(*DeleteAPIKey)(nil),            // 23: csm.cluster.v1.DeleteAPIKey
+	(*RecordAPIKeyUse)(nil),         // 24: csm.cluster.v1.RecordAPIKeyUse
+	(*AddTokenKey)(nil),             // 25: csm.cluster.v1.AddTokenKey
+	(*PruneLogins)(nil),             // 26: csm.cluster.v1.PruneLogins
 }
 var file_cluster_v1_login_proto_depIdxs = []int32{
 	5,  // 0: csm.cluster.v1.UpdateUser.same_person:type_name -> csm.cluster.v1.LinkedAccounts
 	0,  // 1: csm.cluster.v1.ChangeUser.action:type_name -> csm.cluster.v1.ChangeUser.Action
-	11, // 2: csm.cluster.v1.SealPasswordHashes.users:type_name -> csm.cluster.v1.SealedHashes
-	16, // 3: csm.cluster.v1.StartSession.factor:type_name -> csm.cluster.v1.FactorProof
+	12, // 2: csm.cluster.v1.SealPasswordHashes.users:type_name -> csm.cluster.v1.SealedHashes
+	17, // 3: csm.cluster.v1.StartSession.factor:type_name -> csm.cluster.v1.FactorProof
 	1,  // 4: csm.cluster.v1.LoginService.AwaitRevocation:input_type -> csm.cluster.v1.AwaitRevocationRequest
 	2,  // 5: csm.cluster.v1.LoginService.AwaitRevocation:output_type -> csm.cluster.v1.AwaitRevocationResponse
 	5,  // [5:6] is the sub-list for method output_type
@@ -2047,7 +2106,7 @@ func file_cluster_v1_login_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_login_proto_rawDesc), len(file_cluster_v1_login_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -14,12 +14,92 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // maxListed limits each list in a plan.
 const maxListed = 25
+
+// disableUser ends the person. Until the upgrade is finalized, the controllers can disable only the one account.
+func (s *api) disableUser(ctx context.Context, in *struct {
+	UserPath
+	rest.Created
+}) (*rest.One[User], error) {
+	end := s.endPerson
+	if !s.Env.Store.InForce(state.Release13) {
+		end = func(ctx context.Context, id string) error {
+			return s.changeUser(ctx, id, clusterv1.ChangeUser_ACTION_DISABLE)
+		}
+	}
+
+	if err := end(ctx, in.User); err != nil {
+		return nil, err
+	}
+	return s.userDetails(ctx, in.User)
+}
+
+func (s *api) endPerson(ctx context.Context, id string) error {
+	u, err := s.logins.User(ctx, id)
+	if err != nil {
+		return err
+	}
+	accounts, err := state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
+		return person.Own(ctx, q, u.Subject())
+	})
+	if err != nil {
+		return err
+	}
+
+	loses := func(account, _ string) bool { return slices.Contains(accounts, account) }
+	if err := s.authorizer.CheckAdministratorStays(ctx, s.logins.Sources, loses); err != nil {
+		return err
+	}
+	return s.logins.EndPerson(ctx, u.Subject(), rest.Actor(ctx))
+}
+
+// A leaving is what ends with a user, in the words of a plan.
+type leaving struct{ accounts, credentials, others []string }
+
+// readLeaving follows the commands: only the operation disableUser reaches other accounts, and disableAccountUser ends nothing that
+// the user has handed on.
+func (s *api) readLeaving(ctx context.Context, q state.Querier, u login.User, operation string) (l leaving, err error) {
+	subjects := []string{u.Subject()}
+	if operation == "disableUser" && s.Env.Store.InForce(state.Release13) {
+		if subjects, err = person.Own(ctx, q, u.Subject()); err != nil {
+			return l, err
+		}
+	}
+
+	for _, subject := range subjects {
+		uid := u.UID
+		if subject != u.Subject() {
+			who, err := access.Resolve(ctx, q, subject, "", s.Env.Clock.Now())
+			if fault.Is(err, fault.NotFound) || fault.Is(err, fault.Unauthenticated) {
+				continue
+			} else if err != nil {
+				return l, err
+			}
+			l.accounts, uid = append(l.accounts, subject), who.UID
+		}
+
+		others, err := s.Holdings.Describe(ctx, q, subject, uid)
+		if err != nil {
+			return l, err
+		}
+		l.others = append(l.others, others...)
+
+		if operation != "disableAccountUser" {
+			credentials, err := s.Credentials.Ending(ctx, q, subject, s.Env.Clock.Now())
+			if err != nil {
+				return l, err
+			}
+			l.credentials = append(l.credentials, credentials...)
+		}
+	}
+	return l, nil
+}
 
 // describeLeaving adds to a plan what stops with a user, and what does not.
 func (s *api) describeLeaving(ctx context.Context, c *rest.Call, p *plan.Plan) error {
@@ -30,18 +110,28 @@ func (s *api) describeLeaving(ctx context.Context, c *rest.Call, p *plan.Plan) e
 	if p.Version = u.UID; u.Source != login.Local && c.Method == http.MethodDelete {
 		p.Add("the user can still log in through %s; disable the user to prevent that", u.Source)
 	}
-	stopping, err := state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
-		return s.Holdings.Describe(ctx, q, u.Subject(), u.UID)
+
+	ending, err := state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) (leaving, error) {
+		return s.readLeaving(ctx, q, u, c.Operation)
 	})
 	if err != nil {
 		return err
 	}
-	accounts, credentials, err := s.outliving(ctx, u)
-	addList(p, "stops: ", append([]string{"the user's jobs"}, stopping...), "")
-	addList(p, "not changed: the same person's account ", accounts, "")
-	addList(p, "keeps working: ", credentials, "; `csm user get` lists all")
+	accounts, ended, credentials, err := s.outliving(ctx, u)
+
+	addList(p, "ends: the same person's account ", ending.accounts, "")
+	addList(p, "ends: ", distinct(ending.credentials), "")
+	addList(p, "stops: ", distinct(append([]string{"the user's jobs"}, ending.others...)), "")
+	addList(p, "not changed: the same person's account ", without(accounts, append(ended, ending.accounts...)), "")
+	addList(p, "keeps working: ", without(credentials, ending.credentials), "; `csm user get` lists all")
 	p.Add("certificates that the user requested stay valid; `csm audit search --actor %q` finds them", u.Subject())
 	return err
+}
+
+func distinct(lines []string) []string { return slices.Compact(slices.Sorted(slices.Values(lines))) }
+
+func without(lines, removed []string) []string {
+	return slices.DeleteFunc(lines, func(line string) bool { return slices.Contains(removed, line) })
 }
 
 func addList(p *plan.Plan, prefix string, lines []string, hint string) {
@@ -53,23 +143,27 @@ func addList(p *plan.Plan, prefix string, lines []string, hint string) {
 	}
 }
 
-// outliving returns the person's other accounts, and the credentials that work without the user.
-func (s *api) outliving(ctx context.Context, u login.User) (accounts, credentials []string, err error) {
+// outliving returns the person's other accounts, those of them that have ended, and the credentials that work without the user.
+func (s *api) outliving(ctx context.Context, u login.User) (accounts, ended, credentials []string, err error) {
 	err = s.Env.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		same, err := person.Accounts(ctx, q, u.Subject())
 		if err != nil {
 			return err
 		}
 		for _, subject := range same[1:] {
-			if _, err := access.Resolve(ctx, q, subject, "", s.Env.Clock.Now()); !fault.Is(err, fault.NotFound) {
+			_, err := access.Resolve(ctx, q, subject, "", s.Env.Clock.Now())
+			if !fault.Is(err, fault.NotFound) {
 				accounts = append(accounts, subject)
+			}
+			if fault.Is(err, fault.Unauthenticated) {
+				ended = append(ended, subject)
 			}
 		}
 		made, err := s.Credentials.ByMaker(ctx, q, s.Env.Clock.Now())
 		credentials = made[u.Subject()]
 		return err
 	})
-	return accounts, credentials, err
+	return accounts, ended, credentials, err
 }
 
 // existingAccounts spells subjects as logins do, and refuses any but those of users and certificate holders.
@@ -112,7 +206,7 @@ func (s *api) leaverConditions(ctx context.Context) ([]health.Condition, error) 
 			if left := made[u.Subject()]; len(left) > 0 {
 				out = append(out, leaverCredentials.On(u.Name(), "%s is disabled (%s), but made credentials that still work: %d",
 					u.Subject(), u.DisabledBy, len(left)).
-					Fix("review them with `csm user get "+u.Name()+"`; to keep them, run {}", "csm user disable "+u.Name()))
+					Fix("review them with `csm user get "+u.Name()+"`; to keep them, run {}", "csm user disable "+u.Name()+" --only-this-account"))
 			}
 		}
 		return out, err

@@ -5,6 +5,7 @@ package loginapi
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -55,7 +56,7 @@ func Feature(logins *login.Service, d Deps) feature.Feature {
 			s.apiKeys()
 		},
 		Permissions:    permissions,
-		Events:         login.Events,
+		Events:         slices.Concat(login.Events, person.Events),
 		Authenticators: []rest.Authenticator{authenticator{logins}},
 		Peers:          func(r grpc.ServiceRegistrar) { clusterv1.RegisterLoginServiceServer(r, logins) },
 		Loops: []feature.Loop{

@@ -40,6 +40,7 @@ type User struct {
 	RecoveryCodesLeft int      `json:"recoveryCodesLeft,omitempty" doc:"not in lists"`
 	Groups            []string `json:"groups,omitempty" doc:"as the source last reported them; not in lists"`
 	SamePerson        []string `json:"samePerson,omitempty" doc:"other accounts that count as this person in approvals; not in lists"`
+	EndedAccounts     []string `json:"endedAccounts,omitempty" doc:"those of samePerson that are disabled or revoked; not in lists"`
 	Credentials       []string `json:"credentials,omitempty" doc:"what the user made that works without the user; not in lists"`
 }
 
@@ -87,7 +88,7 @@ func (s *api) userDetails(ctx context.Context, id string) (*rest.One[User], erro
 	if out.Groups, err = s.logins.Groups(ctx, id); err != nil {
 		return nil, err
 	}
-	if out.SamePerson, out.Credentials, err = s.outliving(ctx, u); err != nil {
+	if out.SamePerson, out.EndedAccounts, out.Credentials, err = s.outliving(ctx, u); err != nil {
 		return nil, err
 	}
 	factors, err := s.logins.Factors(ctx, id)
@@ -139,11 +140,14 @@ func (s *api) userActions() {
 		rest.Created
 	}
 	op := operations("users")
+	rest.Handle(s.API, op(http.MethodPost, usersPath+"/{user}:disable", "disableUser",
+		"Disable a user, and end the person's other accounts, API keys, links and join tokens"), "user:disable", s.disableUser)
+
 	for _, a := range []struct {
 		verb, permission, summary string
 		action                    clusterv1.ChangeUser_Action
 	}{
-		{"disable", "user:disable", "Disable a user: sessions end, and API keys stop working",
+		{"disableAccount", "user:disable", "Disable only this account of a person: its sessions and API keys end",
 			clusterv1.ChangeUser_ACTION_DISABLE},
 		{"enable", "user:enable", "Enable a disabled user", clusterv1.ChangeUser_ACTION_ENABLE},
 		{"unlock", "user:unlock", "Unlock a user after failed logins", clusterv1.ChangeUser_ACTION_UNLOCK},
@@ -167,8 +171,10 @@ func (s *api) userActions() {
 		"resetMfaUser")
 	s.Dangerous(rest.Danger{Effects: []string{"the user's sessions, API keys, second factors and role bindings are deleted"},
 		Describe: s.describeLeaving}, "deleteUser")
-	s.Dangerous(rest.Danger{Effects: []string{"the user's sessions end, and API keys stop working; the roles are kept"},
+	s.Dangerous(rest.Danger{Effects: []string{"the user's sessions and API keys end for good; the roles are kept"},
 		Describe: s.describeLeaving}, "disableUser")
+	s.Dangerous(rest.Danger{Verb: "disable", Effects: []string{"the user's sessions and API keys end for good; the roles are kept"},
+		Describe: s.describeLeaving}, "disableAccountUser")
 }
 
 func (s *api) changeUser(ctx context.Context, id string, action clusterv1.ChangeUser_Action) (err error) {

@@ -2,6 +2,7 @@ package logincli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -196,17 +197,28 @@ func userAction(a *cli.App, verb string, request func(name string) op.Request[ap
 // userDisable asks for no confirmation, because it is the first step after a theft.
 func userDisable(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "disable USER", Short: "Disable a user, and stop all that acts for the user",
-		Long:    "--dry-run shows what stops, and which credentials that the user made keep working.",
+		Long: "This also ends the client certificate of that name, linked accounts, API keys, and the person's links and join tokens.\n" +
+			"--dry-run shows what stops, and which credentials that the user made keep working.",
 		Example: "  csm user disable ada --dry-run\n  csm user disable ada"}
+	onlyThisAccount := c.Flags().Bool("only-this-account", false, "end only this user's sessions and API keys, because the person stays")
 	return onUser(a, c, func(s *cli.Session, name string) error {
 		send := cli.PrintSend[api.User]
 		if s.DryRun || s.Plan != "" {
 			send = cli.PrintConfirmed[api.User]
 		}
-		return send(s, op.DisableUser(name), func(s *cli.Session, u api.User) ui.View {
+		request := op.DisableUser(name)
+		if *onlyThisAccount {
+			request = op.DisableAccountUser(name)
+		}
+
+		return send(s, request, func(s *cli.Session, u api.User) ui.View {
 			view := changedUser("disabled %s")(s, u)
 			for _, account := range u.SamePerson {
-				s.Say("not changed: the same person's account %s", account)
+				if slices.Contains(u.EndedAccounts, account) {
+					s.Say("ended: the same person's account %s", account)
+				} else {
+					s.Say("not changed: the same person's account %s", account)
+				}
 			}
 			for _, credential := range u.Credentials {
 				s.Say("keeps working: %s", credential)

@@ -152,14 +152,13 @@ func TestThePlanListsWhatOutlivesAUserAndANamesakeInheritsNothing(t *testing.T) 
 	ada.prints(0, "access grant operator apikey:"+own)
 	for _, verb := range []string{"disable", "delete"} {
 		ada.prints(0, "user "+verb+" bob --dry-run", "stops: the schedule tenants/default/reportSchedules/daily",
-			"keeps working: API key "+other, "keeps working: ACME key", "keeps working: join token", "keeps working: local user ci")
+			"ends: API key "+other, "keeps working: ACME key", "ends: join token", "keeps working: local user ci")
 	}
 	ada.omits("user get bob", own)
 	ada.prints(0, "user disable bob")
-	ada.prints(0, "access list apikey:"+own, "inactive")
+	ada.omits("access list", own)
 
 	ada.prints(0, "user delete bob --yes")
-	ada.omits("access list", own)
 	ada.prints(0, "user create bob --no-password")
 	ada.prints(0, "access grant administrator bob")
 	ada.omits("user get bob", "made")

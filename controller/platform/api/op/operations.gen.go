@@ -788,9 +788,14 @@ func CreateLoginLink(name string, body api.CreateLoginLinkRequest) Request[api.L
 	return request[api.LoginLink]("POST", named(name, ":createLoginLink", "system/users/{user}"), body, nil)
 }
 
-// DisableUser: Disable a user: sessions end, and API keys stop working.
+// DisableUser: Disable a user, and end the person's other accounts, API keys, links and join tokens.
 func DisableUser(name string) Request[api.User] {
 	return request[api.User]("POST", named(name, ":disable", "system/users/{user}"), nil, nil)
+}
+
+// DisableAccountUser: Disable only this account of a person: its sessions and API keys end.
+func DisableAccountUser(name string) Request[api.User] {
+	return request[api.User]("POST", named(name, ":disableAccount", "system/users/{user}"), nil, nil)
 }
 
 // EnableUser: Enable a disabled user.

@@ -324,6 +324,12 @@ func createToken(a *state.Apply, c *clusterv1.CreateControllerToken) (*clusterv1
 	return out, nil
 }
 
+// RevokeToken revokes a join token within another command.
+func RevokeToken(a *state.Apply, name string) error {
+	_, err := revokeToken(a, &clusterv1.RevokeControllerToken{Id: resource.Last(name)})
+	return err
+}
+
 func revokeToken(a *state.Apply, c *clusterv1.RevokeControllerToken) (*clusterv1.Empty, error) {
 	res, err := a.Exec("DELETE FROM controller_join_tokens WHERE id = ?", c.GetId())
 	if err != nil {

@@ -759,9 +759,14 @@ func (m Methods) CreateLoginLink(ctx context.Context, user string, body CreateLo
 	return callJSON[LoginLink](ctx, m, "POST", fillPath("/v1/system/users/%s:createLoginLink", user), body, opts)
 }
 
-// DisableUser: Disable a user: sessions end, and API keys stop working.
+// DisableUser: Disable a user, and end the person's other accounts, API keys, links and join tokens.
 func (m Methods) DisableUser(ctx context.Context, user string, opts ...option.Option) (*User, error) {
 	return callJSON[User](ctx, m, "POST", fillPath("/v1/system/users/%s:disable", user), nil, opts)
+}
+
+// DisableAccountUser: Disable only this account of a person: its sessions and API keys end.
+func (m Methods) DisableAccountUser(ctx context.Context, user string, opts ...option.Option) (*User, error) {
+	return callJSON[User](ctx, m, "POST", fillPath("/v1/system/users/%s:disableAccount", user), nil, opts)
 }
 
 // EnableUser: Enable a disabled user.
