@@ -18772,6 +18772,15 @@ components:
         renewTime:
           format: date-time
           type: string
+        withdrawn:
+          description: SHA-256 of each CA to stop trusting, in hex
+          examples:
+            - - 9f2c01ab
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - renewTime
         - due

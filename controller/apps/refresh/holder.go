@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
+	"encoding/hex"
+	"fmt"
 	"slices"
 	"time"
 
@@ -22,6 +24,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+// maxWithdrawn bounds an answer. A file that renews itself has lost the older ones long ago.
+const maxWithdrawn = 64
+
 // Holder is a certificate at a location that asks about its renewal.
 type Holder struct {
 	// Name is the full name of its record. It is empty until the upgrade is finalized.
@@ -32,6 +37,8 @@ type Holder struct {
 	RenewTime time.Time
 	// Anchors are the CAs that the holder should trust, in DER.
 	Anchors [][]byte
+	// Withdrawn are the SHA-256 sums, in hex, of the roots that it must stop trusting.
+	Withdrawn []string
 
 	record *ledger.Certificate
 	leaf   *x509.Certificate
@@ -146,8 +153,10 @@ func (h *Holder) readBundle(ctx context.Context, q state.Querier, name string, n
 		return err
 	}
 	h.authority, h.validity = trusted.Authority, b.Validity
-	h.Anchors, err = gateway.ClientAnchors(ctx, q, b.Cluster)
-	return cmp.Or(err, h.checkAllowed(app))
+	if h.Anchors, err = gateway.ClientAnchors(ctx, q, b.Cluster); err != nil {
+		return err
+	}
+	return cmp.Or(h.readWithdrawn(ctx, q, withdrawnRoots, b.Cluster), h.checkAllowed(app))
 }
 
 func (h *Holder) readApplication(ctx context.Context, q state.Querier, cluster string, now time.Time) error {
@@ -179,7 +188,31 @@ func (h *Holder) readApplication(ctx context.Context, q state.Querier, cluster s
 	}
 	ofCluster, err := gateway.ClientAnchors(ctx, q, cluster)
 	h.Anchors = append(h.Anchors, ofCluster...)
-	return err
+	return cmp.Or(err, h.readWithdrawn(ctx, q, unusedRoots, cluster))
+}
+
+const (
+	// withdrawnRoots are those that the nodes of a cluster no longer trust. A stolen key under one could still pose as a node.
+	withdrawnRoots = `SELECT w.sha256 FROM withdrawn_anchors w JOIN clusters c USING (trust_domain)
+		WHERE c.name = ? AND length(w.der) > 0` // a peer CA has no DER here, and no application trusts one
+	// unusedRoots leaves out those that an application's own truststore may need for another cluster, or for a peer outside CSM.
+	unusedRoots = withdrawnRoots + ` AND w.sha256 IN (SELECT sha256 FROM issuers) AND w.sha256 NOT IN (SELECT sha256 FROM trust_anchors)`
+)
+
+// readWithdrawn needs h.Anchors.
+func (h *Holder) readWithdrawn(ctx context.Context, q state.Querier, query, cluster string) error {
+	sums, err := state.Collect(ctx, q, state.Bytes, query+` ORDER BY w.withdrawn DESC LIMIT ?`, cluster, maxWithdrawn)
+	if err != nil {
+		return fmt.Errorf("read the withdrawn roots of %s: %w", cluster, err)
+	}
+
+	needed := sumsOf(h.Anchors)
+	for _, sum := range sums {
+		if text := hex.EncodeToString(sum); !slices.Contains(needed, text) {
+			h.Withdrawn = append(h.Withdrawn, text)
+		}
+	}
+	return nil
 }
 
 func noApplication() error {

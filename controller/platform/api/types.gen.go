@@ -4171,6 +4171,7 @@ type SelfRenewal struct {
 	Due       bool      `json:"due"`             // renewTime has passed on the controller's clock
 	NewKey    bool      `json:"newKey,omitzero"` // the next certificate should have a new key
 	RenewTime time.Time `json:"renewTime"`
+	Withdrawn []string  `json:"withdrawn,omitzero"` // SHA-256 of each CA to stop trusting, in hex
 }
 
 type SelfRenewalBody struct {

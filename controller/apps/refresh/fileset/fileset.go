@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -26,8 +27,9 @@ type Set struct {
 	Marker string
 
 	// trusted holds the anchors of each truststore.
-	trusted [][]*x509.Certificate
-	paths   []string
+	trusted   [][]*x509.Certificate
+	withdrawn []string
+	paths     []string
 	// stores is empty for a bundle.
 	stores []store
 	encode func(key crypto.Signer, chain, anchors []*x509.Certificate) ([]change, error)
@@ -66,6 +68,16 @@ func isZip(path string) bool {
 // Trusts reports whether every truststore holds all these anchors.
 func (s *Set) Trusts(anchors []*x509.Certificate) bool {
 	return !slices.ContainsFunc(s.trusted, func(have []*x509.Certificate) bool { return len(union(have, anchors)) > len(have) })
+}
+
+// Withdraw makes the next Write remove the anchors with these SHA-256 sums, in hex. It reports whether a truststore holds any.
+func (s *Set) Withdraw(sums []string) bool {
+	s.withdrawn = sums
+	return slices.ContainsFunc(slices.Concat(s.trusted...), s.isWithdrawn)
+}
+
+func (s *Set) isWithdrawn(c *x509.Certificate) bool {
+	return slices.Contains(s.withdrawn, certificate.Hex(certificate.Fingerprint(c.Raw)))
 }
 
 func union(have, more []*x509.Certificate) []*x509.Certificate {

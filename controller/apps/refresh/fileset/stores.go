@@ -70,8 +70,8 @@ func (s *Set) encodeStores(key crypto.Signer, chain, anchors []*x509.Certificate
 		var certs []*x509.Certificate
 		if belongsTo(f.certs, s.Key) {
 			certs = chain
-		} else if len(f.certs) > 0 { // a truststore may serve other peers too, so it loses nothing
-			certs = union(f.certs, anchors)
+		} else if len(f.certs) > 0 { // a truststore may serve other peers too, so it loses only what is withdrawn
+			certs = union(slices.DeleteFunc(slices.Clone(f.certs), s.isWithdrawn), anchors)
 		}
 		newKey := f.key != nil && belongsTo(s.Chain, f.key) && !belongsTo(chain, f.key)
 		if !newKey && slices.EqualFunc(certs, f.certs, (*x509.Certificate).Equal) {

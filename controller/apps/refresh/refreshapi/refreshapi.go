@@ -22,6 +22,7 @@ type SelfRenewal struct {
 	RenewTime time.Time `json:"renewTime"`
 	Due       bool      `json:"due" doc:"renewTime has passed on the controller's clock"`
 	Anchors   string    `json:"anchors" doc:"the CAs to trust, PEM"`
+	Withdrawn []string  `json:"withdrawn,omitempty" example:"[\"9f2c01ab\"]" doc:"SHA-256 of each CA to stop trusting, in hex"`
 	Confirm   bool      `json:"confirm" doc:"send a confirmation once the application has loaded the files"`
 	NewKey    bool      `json:"newKey,omitempty" doc:"the next certificate should have a new key"`
 }
@@ -97,7 +98,8 @@ func (s api) get(ctx context.Context, in *struct {
 		return nil, err
 	}
 
-	out := SelfRenewal{RenewTime: h.RenewTime, Due: !s.Clock.Now().Before(h.RenewTime), Anchors: string(certificate.EncodeDER(h.Anchors...))}
+	out := SelfRenewal{RenewTime: h.RenewTime, Due: !s.Clock.Now().Before(h.RenewTime), Anchors: string(certificate.EncodeDER(h.Anchors...)),
+		Withdrawn: h.Withdrawn}
 	if out.NewKey, err = s.WantsNewKey(ctx, h); err != nil {
 		return nil, err
 	}

@@ -80,9 +80,10 @@ func (r *refresher) refresh() error {
 	if err := cmp.Or(unfinished, err); err != nil {
 		return err
 	}
-	renew, newCA := now.Due || r.force, !now.files.Trusts(now.anchors)
+	addsCA, dropsCA := !now.files.Trusts(now.anchors), now.files.Withdraw(now.Withdrawn)
+	renew, newCA := now.Due || r.force, addsCA || dropsCA
 	if r.session.DryRun {
-		r.log.Info("dry run", "would_renew", renew, "would_add_ca", newCA, "renews", now.RenewTime)
+		r.log.Info("dry run", "would_renew", renew, "would_add_ca", addsCA, "would_remove_ca", dropsCA, "renews", now.RenewTime)
 		return nil
 	}
 	marker := now.files.Marker

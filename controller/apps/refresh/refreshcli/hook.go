@@ -16,7 +16,7 @@ import (
 const hookLimit = 5 * time.Minute
 
 // markHookPending notes on disk that the hook must run, so that a crash cannot skip it. The marker is empty unless the
-// files have got a new CA since the hook last succeeded.
+// files have gained or lost a CA since the hook last succeeded.
 func markHookPending(marker string, newCA bool) error {
 	var note []byte
 	if info, err := os.Lstat(marker); newCA || err == nil && info.Size() > 0 {

@@ -32,7 +32,7 @@ func Command(a *cli.App) *cobra.Command {
 		Example: "  csm app refresh /etc/orders/orders.zip --exec 'systemctl try-restart orders'\n" +
 			"  csm app refresh keystore.p12 truststore.p12 --password-file store.pass -c prod-eu --exec ./reload.sh"}
 	f := c.Flags()
-	f.StringVar(&r.hook, "exec", "", "shell command that makes the program load the files; CSM_NEW_CA is 1 if they trust a new CA")
+	f.StringVar(&r.hook, "exec", "", "shell command that makes the program load the files; CSM_NEW_CA is 1 if their CAs have changed")
 	f.StringVar(&passwordFile, "password-file", "", "file with the password of the stores")
 	f.BoolVar(&once, "once", false, "check once and exit, as for cron")
 	f.BoolVar(&r.force, "force", false, "renew at the first check, even if it is not due")
