@@ -143,7 +143,7 @@ const otherFlags = `
 	key-protection key-uri keys keyspace kind known-hosts label level levels limit link log-format log-level management-port markdown max-cas
 	max-certificates-per-day max-clusters max-connections max-nodes max-rate max-requests-per-second max-unavailable
 	metadata-port method metrics mode month namespace need network new-key new-password new-superuser no-color no-descriptions
-	no-password no-peers no-way-back node oauth-client-id oauth-scope oauth-url objective ocsp of off older-than once open operator
+	no-password no-peers no-way-back node oauth-client-id oauth-scope oauth-url objective ocsp of off older-than once only-this-account open operator
 	order-by output overlap owner parent password-file password-stdin passwords path-length pem pending permission permit pin
 	pki-url plaintext plan pod-prefix policy port ports probe-timeout profile protected protection public-key purpose quiet quiet-period
 	raise-after rate reason recipient recovery-out recovery-share region regions rehearsal rejoin release remove renewed-by
