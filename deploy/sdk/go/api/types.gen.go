@@ -4171,6 +4171,7 @@ type SelfRenewal struct {
 	Due       bool      `json:"due"`             // renewTime has passed on the controller's clock
 	NewKey    bool      `json:"newKey,omitzero"` // the next certificate should have a new key
 	RenewTime time.Time `json:"renewTime"`
+	Withdrawn []string  `json:"withdrawn,omitzero"` // SHA-256 of each CA to stop trusting, in hex
 }
 
 type SelfRenewalBody struct {
@@ -4812,6 +4813,7 @@ type User struct {
 	DisabledBy        string    `json:"disabledBy,omitzero"`  // (known values: administrator, inactivity, directory, absence)
 	DisplayName       string    `json:"displayName,omitzero"`
 	Email             string    `json:"email,omitzero"`
+	EndedAccounts     []string  `json:"endedAccounts,omitzero"` // those of samePerson that are disabled or revoked; not in lists
 	ETag              string    `json:"etag"`
 	Factors           []Factor  `json:"factors,omitzero"` // not in lists
 	Failures          int64     `json:"failures"`         // failed logins in a row
