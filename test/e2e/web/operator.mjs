@@ -176,7 +176,15 @@ scenario('shop: the protections are lowered, kept, tried and repaired', async ()
   await protection('Audit log').getByText('On, tested').waitFor(restarts)
 
   const file = nodes.shop.Config
-  writeFileSync(file, readFileSync(file, 'utf8').replace('CassandraAuthorizer', 'AllowAllAuthorizer'))
+  const weaken = () => writeFileSync(file, readFileSync(file, 'utf8').replace('CassandraAuthorizer', 'AllowAllAuthorizer'))
+
+  // The agent leaves the file to a person after three repairs of its own.
+  for (let repairs = 0; repairs < 3; repairs++) {
+    weaken()
+    await eventually(() => /^authorizer: CassandraAuthorizer/m.test(readFileSync(file, 'utf8')))
+  }
+  await see(page, /the agent has repaired it/)
+  weaken()
   await see(verdict, /would weaken the node/)
   await look(page, 'settings-weakened')
   await submit(page, 'Repair the files')
