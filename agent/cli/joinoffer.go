@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/medusa"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -37,6 +38,9 @@ func offerChanges(ctx context.Context, g *cli.Global, h *setup.Host, r setup.Req
 	defer keyboard.Close()
 
 	what, offer := []string{setup.AllowEdit}, "edit the security options of cassandra.yaml"
+	if medusa.IsInstalled(h.Instance().MedusaFile(), os.Getenv("PATH")) {
+		offer += " and medusa.ini"
+	}
 	if hook, err := h.ProposeHook(); err == nil {
 		what, offer = append(what, setup.AllowRestart), offer+",\nand restart Cassandra "+hook.Does
 	} else {

@@ -102,6 +102,9 @@ type Instance struct {
 	// Cassandra's log, in which a migration reads whether links are encrypted. Default: system.log in the folder that the command line
 	// of Cassandra names. The audit log is expected in the folder `audit` beside it, unless cassandra.yaml has `audit_logs_dir`.
 	LogFile string `yaml:"log_file"`
+	// Medusa's configuration file, which `manage_yaml` lets the agent edit ([tools.md](../guides/tools.md#medusa)).
+	// Default: /etc/medusa/medusa.ini, which the agent edits only if it has one instance.
+	MedusaConfig string `yaml:"medusa_config"`
 	// Overrides the common `join` for this instance.
 	Join Join `yaml:"join"`
 }

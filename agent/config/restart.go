@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/medusa"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -46,12 +47,15 @@ func (in Instance) checkRestart(p *config.Problems, key string) {
 	if in.LogFile != "" && !filepath.IsAbs(in.LogFile) {
 		p.Add(key+".log_file", "the path of Cassandra's log is not absolute", "write /var/log/cassandra/system.log")
 	}
+	if in.MedusaConfig != "" && !filepath.IsAbs(in.MedusaConfig) {
+		p.Add(key+".medusa_config", "the path of Medusa's file is not absolute", "write "+medusa.DefaultConfig)
+	}
 }
 
 // RestartSite returns what a migration may do to the instance. path is that of agent.yaml.
 func (in Instance) RestartSite(path string) restart.Site {
 	s := restart.Site{Config: in.Config, Read: in.ReadOptions(), StoreFolder: cassandra.DefaultRoot, ManageYAML: in.ManageYAML,
-		Timeout: cmp.Or(in.Hooks.Timeout, defaultRestartTimeout)}
+		Timeout: cmp.Or(in.Hooks.Timeout, defaultRestartTimeout), Medusa: in.MedusaFile()}
 	if len(in.StoreRoots) > 0 {
 		s.StoreFolder = in.StoreRoots[0]
 	}
@@ -73,3 +77,6 @@ func (in Instance) StoreFolders() []string {
 func (in Instance) JMXLoginFile() string {
 	return filepath.Join(in.StoreFolders()[0], tlschange.JMXLoginFile)
 }
+
+// MedusaFile is the path of medusa.ini.
+func (in Instance) MedusaFile() string { return cmp.Or(in.MedusaConfig, medusa.DefaultConfig) }

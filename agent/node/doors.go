@@ -5,13 +5,11 @@ import (
 	"context"
 	"maps"
 	"net/netip"
-	"os"
 	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/links"
-	"github.com/cassandra-security-manager/csm/agent/survey"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -36,7 +34,7 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 	f := &agentv1.DoorFacts{JmxNeedsNoLine: runner.NeedsNoJMXLine(), HasOutboundKeystore: inst.HasOutboundKeystore()}
 	f.Keystore, f.Truststore = inst.OrdinaryFiles()
 	f.Overrides, f.OwnAuditRetention = runner.Overrides(), new(inst.AuditOptions.OtherRetention)
-	f.Medusa = survey.ReadMedusa("/", os.Getenv("PATH"))
+	f.Medusa = n.medusaFacts(inst)
 	f.StoragePort = uint32(inst.StoragePort)
 	f.StartSeconds = n.migration.startOf(inst.Process)
 	leaf := n.leafForSeedServices(inst)

@@ -128,7 +128,7 @@ func (n *Node) whyNoJMXLoginFile() string {
 	if _, err := os.Stat(n.o.Instance.JMXLoginFile()); err != nil {
 		return "the agent has not written " + n.o.Instance.JMXLoginFile()
 	}
-	return ""
+	return n.whyMedusaLacksJMXLogin()
 }
 
 // whyNoJMXLogin returns the obstacle of the stage jmx-login. An agent that may not edit waits for the operator's edit.

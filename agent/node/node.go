@@ -36,6 +36,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/lease"
 	"github.com/cassandra-security-manager/csm/agent/links"
+	"github.com/cassandra-security-manager/csm/agent/medusa"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/observe"
@@ -44,7 +45,6 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/state"
-	"github.com/cassandra-security-manager/csm/agent/survey"
 	"github.com/cassandra-security-manager/csm/agent/watch"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -213,6 +213,8 @@ type Node struct {
 	placed string
 	// jmxClients holds when each remote user of JMX was last seen. mu guards it.
 	jmxClients map[string]time.Time
+	// medusaProblem is why the agent last failed to serve Medusa. mu guards it.
+	medusaProblem medusaProblem
 }
 
 // Open opens the node's state folder and builds the node. Close must be called.
@@ -326,6 +328,7 @@ func (n *Node) Run(ctx context.Context) error {
 	wg.Go(func() { n.watchHealth(ctx) })
 	wg.Go(func() { n.watchAuditLog(ctx) })
 	wg.Go(func() { n.watchJMX(ctx) })
+	wg.Go(func() { n.watchMedusa(ctx) })
 	defer wg.Wait()
 	defer stop()
 	for ctx.Err() == nil {
@@ -582,7 +585,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	n.addObservation(f)
 	n.inst.Identify(f)
 	f.Links, f.Reload = n.linkFacts(), n.reloadFacts()
-	f.HasMedusa = survey.HasMedusa("/", os.Getenv("PATH"))
+	f.HasMedusa = medusa.IsInstalled(n.o.Instance.MedusaFile(), os.Getenv("PATH"))
 	if n.folder.Copied() {
 		f.Findings = append(f.Findings, &agentv1.Finding{Code: "copied-state", Severity: "error",
 			Message: "the agent's state folder was copied from another machine",

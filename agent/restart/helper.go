@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/helper"
+	"github.com/cassandra-security-manager/csm/agent/medusa"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -32,6 +33,8 @@ type Site struct {
 	Timeout time.Duration
 	// Notes is the file outside Cassandra's folder that holds a copy of the helper's notes, or empty.
 	Notes string
+	// Medusa is the path of medusa.ini.
+	Medusa string
 }
 
 // Host does what needs root. The helper implements it, and Client forwards to the helper.
@@ -54,7 +57,7 @@ type Host interface {
 
 // request deliberately has no field for a path, a program or free text.
 type request struct {
-	// Do is "edit", "remember", "check", "check-env", "restore" or "restart". Instance selects a Site by its Config.
+	// Do is "edit", "remember", "check", "check-env", "medusa", "restore" or "restart". Instance selects a Site by its Config.
 	Do       string             `json:"do"`
 	Instance string             `json:"instance"`
 	Settings tlschange.Settings `json:"settings"`
@@ -62,6 +65,8 @@ type request struct {
 	Recall   Recall             `json:"recall,omitzero"`
 	// Whole selects RestoreWhole. The helper of release 1.0.0 always restores the whole file.
 	Whole bool `json:"whole,omitempty"`
+	// Medusa selects the lines of medusa.ini.
+	Medusa medusa.Lines `json:"medusa,omitzero"`
 }
 
 // Serve runs the helper until the agent disconnects. held returns an error while local files forbid changes. It does not
@@ -92,6 +97,8 @@ func Serve(ctx context.Context, rw io.ReadWriter, sites []Site, held func() erro
 				return none, s.CheckWrite(ctx)
 			case q.Do == "check-env" && s.ManageYAML:
 				return none, s.CheckEnv(ctx)
+			case q.Do == "medusa" && s.ManageYAML:
+				return none, s.EditMedusa(ctx, q.Medusa)
 			case q.Do == "restore" && s.ManageYAML:
 				return none, s.restore(q.Settings, q.Whole)
 			case q.Do == "restart" && s.Hook != "":

@@ -6690,7 +6690,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x15MOVE_OUTCOME_UNPROVEN\x10\x02\x12\x1c\n" +
 	"\x18MOVE_OUTCOME_ROLLED_BACK\x10\x03\x12\x18\n" +
 	"\x14MOVE_OUTCOME_REFUSED\x10\x04\x12\x17\n" +
-	"\x13MOVE_OUTCOME_FAILED\x10\x052\x87\f\n" +
+	"\x13MOVE_OUTCOME_FAILED\x10\x052\xe4\f\n" +
 	"\fAgentService\x12=\n" +
 	"\x04Join\x12\x19.csm.agent.v1.JoinRequest\x1a\x1a.csm.agent.v1.JoinResponse\x12X\n" +
 	"\rRenewIdentity\x12\".csm.agent.v1.RenewIdentityRequest\x1a#.csm.agent.v1.RenewIdentityResponse\x12A\n" +
@@ -6712,7 +6712,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"LeaseLogin\x12\x1f.csm.agent.v1.LeaseLoginRequest\x1a .csm.agent.v1.LeaseLoginResponse\x12R\n" +
 	"\vReturnLogin\x12 .csm.agent.v1.ReturnLoginRequest\x1a!.csm.agent.v1.ReturnLoginResponse\x12U\n" +
-	"\fGetRingLogin\x12!.csm.agent.v1.GetRingLoginRequest\x1a\".csm.agent.v1.GetRingLoginResponse\x12M\n" +
+	"\fGetRingLogin\x12!.csm.agent.v1.GetRingLoginRequest\x1a\".csm.agent.v1.GetRingLoginResponse\x12[\n" +
+	"\x0eGetMedusaFiles\x12#.csm.agent.v1.GetMedusaFilesRequest\x1a$.csm.agent.v1.GetMedusaFilesResponse\x12M\n" +
 	"\bRelayCQL\x12\x1d.csm.agent.v1.RelayCQLRequest\x1a\x1e.csm.agent.v1.RelayCQLResponse(\x010\x01BEZCgithub.com/cassandra-security-manager/csm/protocol/agent/v1;agentv1b\x06proto3"
 
 var (
@@ -6822,14 +6823,16 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*LeaseLoginRequest)(nil),            // 89: csm.agent.v1.LeaseLoginRequest
 	(*ReturnLoginRequest)(nil),           // 90: csm.agent.v1.ReturnLoginRequest
 	(*GetRingLoginRequest)(nil),          // 91: csm.agent.v1.GetRingLoginRequest
-	(*RelayCQLRequest)(nil),              // 92: csm.agent.v1.RelayCQLRequest
-	(*PlaceOrderResponse)(nil),           // 93: csm.agent.v1.PlaceOrderResponse
-	(*ReportSecurityEventsResponse)(nil), // 94: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 95: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 96: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 97: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 98: csm.agent.v1.GetRingLoginResponse
-	(*RelayCQLResponse)(nil),             // 99: csm.agent.v1.RelayCQLResponse
+	(*GetMedusaFilesRequest)(nil),        // 92: csm.agent.v1.GetMedusaFilesRequest
+	(*RelayCQLRequest)(nil),              // 93: csm.agent.v1.RelayCQLRequest
+	(*PlaceOrderResponse)(nil),           // 94: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 95: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 96: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 97: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 98: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 99: csm.agent.v1.GetRingLoginResponse
+	(*GetMedusaFilesResponse)(nil),       // 100: csm.agent.v1.GetMedusaFilesResponse
+	(*RelayCQLResponse)(nil),             // 101: csm.agent.v1.RelayCQLResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
@@ -6952,27 +6955,29 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	89,  // 117: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
 	90,  // 118: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
 	91,  // 119: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	92,  // 120: csm.agent.v1.AgentService.RelayCQL:input_type -> csm.agent.v1.RelayCQLRequest
-	39,  // 121: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	41,  // 122: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	45,  // 123: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	52,  // 124: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	54,  // 125: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	93,  // 126: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
-	56,  // 127: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	62,  // 128: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	65,  // 129: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	59,  // 130: csm.agent.v1.AgentService.ListLocalPeers:output_type -> csm.agent.v1.ListLocalPeersResponse
-	69,  // 131: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	94,  // 132: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	95,  // 133: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	72,  // 134: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	96,  // 135: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	97,  // 136: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	98,  // 137: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	99,  // 138: csm.agent.v1.AgentService.RelayCQL:output_type -> csm.agent.v1.RelayCQLResponse
-	121, // [121:139] is the sub-list for method output_type
-	103, // [103:121] is the sub-list for method input_type
+	92,  // 120: csm.agent.v1.AgentService.GetMedusaFiles:input_type -> csm.agent.v1.GetMedusaFilesRequest
+	93,  // 121: csm.agent.v1.AgentService.RelayCQL:input_type -> csm.agent.v1.RelayCQLRequest
+	39,  // 122: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	41,  // 123: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	45,  // 124: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	52,  // 125: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	54,  // 126: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	94,  // 127: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	56,  // 128: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	62,  // 129: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	65,  // 130: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	59,  // 131: csm.agent.v1.AgentService.ListLocalPeers:output_type -> csm.agent.v1.ListLocalPeersResponse
+	69,  // 132: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	95,  // 133: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	96,  // 134: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	72,  // 135: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	97,  // 136: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	98,  // 137: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	99,  // 138: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	100, // 139: csm.agent.v1.AgentService.GetMedusaFiles:output_type -> csm.agent.v1.GetMedusaFilesResponse
+	101, // 140: csm.agent.v1.AgentService.RelayCQL:output_type -> csm.agent.v1.RelayCQLResponse
+	122, // [122:141] is the sub-list for method output_type
+	103, // [103:122] is the sub-list for method input_type
 	103, // [103:103] is the sub-list for extension type_name
 	103, // [103:103] is the sub-list for extension extendee
 	0,   // [0:103] is the sub-list for field type_name

@@ -38,6 +38,7 @@ const (
 	AgentService_LeaseLogin_FullMethodName           = "/csm.agent.v1.AgentService/LeaseLogin"
 	AgentService_ReturnLogin_FullMethodName          = "/csm.agent.v1.AgentService/ReturnLogin"
 	AgentService_GetRingLogin_FullMethodName         = "/csm.agent.v1.AgentService/GetRingLogin"
+	AgentService_GetMedusaFiles_FullMethodName       = "/csm.agent.v1.AgentService/GetMedusaFiles"
 	AgentService_RelayCQL_FullMethodName             = "/csm.agent.v1.AgentService/RelayCQL"
 )
 
@@ -82,6 +83,8 @@ type AgentServiceClient interface {
 	ReturnLogin(ctx context.Context, in *ReturnLoginRequest, opts ...grpc.CallOption) (*ReturnLoginResponse, error)
 	// GetRingLogin gives the login that the agents of a connected ring share (csm db connect).
 	GetRingLogin(ctx context.Context, in *GetRingLoginRequest, opts ...grpc.CallOption) (*GetRingLoginResponse, error)
+	// GetMedusaFiles gives the caller's Medusa a certificate and a login, or says that those that it has are current.
+	GetMedusaFiles(ctx context.Context, in *GetMedusaFilesRequest, opts ...grpc.CallOption) (*GetMedusaFilesResponse, error)
 	// RelayCQL answers a RelayTask, and carries one connection between the controller and the caller's own CQL port.
 	RelayCQL(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[RelayCQLRequest, RelayCQLResponse], error)
 }
@@ -267,6 +270,16 @@ func (c *agentServiceClient) GetRingLogin(ctx context.Context, in *GetRingLoginR
 	return out, nil
 }
 
+func (c *agentServiceClient) GetMedusaFiles(ctx context.Context, in *GetMedusaFilesRequest, opts ...grpc.CallOption) (*GetMedusaFilesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetMedusaFilesResponse)
+	err := c.cc.Invoke(ctx, AgentService_GetMedusaFiles_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *agentServiceClient) RelayCQL(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[RelayCQLRequest, RelayCQLResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	stream, err := c.cc.NewStream(ctx, &AgentService_ServiceDesc.Streams[1], AgentService_RelayCQL_FullMethodName, cOpts...)
@@ -321,6 +334,8 @@ type AgentServiceServer interface {
 	ReturnLogin(context.Context, *ReturnLoginRequest) (*ReturnLoginResponse, error)
 	// GetRingLogin gives the login that the agents of a connected ring share (csm db connect).
 	GetRingLogin(context.Context, *GetRingLoginRequest) (*GetRingLoginResponse, error)
+	// GetMedusaFiles gives the caller's Medusa a certificate and a login, or says that those that it has are current.
+	GetMedusaFiles(context.Context, *GetMedusaFilesRequest) (*GetMedusaFilesResponse, error)
 	// RelayCQL answers a RelayTask, and carries one connection between the controller and the caller's own CQL port.
 	RelayCQL(grpc.BidiStreamingServer[RelayCQLRequest, RelayCQLResponse]) error
 	mustEmbedUnimplementedAgentServiceServer()
@@ -383,6 +398,9 @@ func (UnimplementedAgentServiceServer) ReturnLogin(context.Context, *ReturnLogin
 }
 func (UnimplementedAgentServiceServer) GetRingLogin(context.Context, *GetRingLoginRequest) (*GetRingLoginResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetRingLogin not implemented")
+}
+func (UnimplementedAgentServiceServer) GetMedusaFiles(context.Context, *GetMedusaFilesRequest) (*GetMedusaFilesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetMedusaFiles not implemented")
 }
 func (UnimplementedAgentServiceServer) RelayCQL(grpc.BidiStreamingServer[RelayCQLRequest, RelayCQLResponse]) error {
 	return status.Error(codes.Unimplemented, "method RelayCQL not implemented")
@@ -703,6 +721,24 @@ func _AgentService_GetRingLogin_Handler(srv interface{}, ctx context.Context, de
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AgentService_GetMedusaFiles_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetMedusaFilesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServiceServer).GetMedusaFiles(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AgentService_GetMedusaFiles_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServiceServer).GetMedusaFiles(ctx, req.(*GetMedusaFilesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _AgentService_RelayCQL_Handler(srv interface{}, stream grpc.ServerStream) error {
 	return srv.(AgentServiceServer).RelayCQL(&grpc.GenericServerStream[RelayCQLRequest, RelayCQLResponse]{ServerStream: stream})
 }
@@ -780,6 +816,10 @@ var AgentService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetRingLogin",
 			Handler:    _AgentService_GetRingLogin_Handler,
+		},
+		{
+			MethodName: "GetMedusaFiles",
+			Handler:    _AgentService_GetMedusaFiles_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

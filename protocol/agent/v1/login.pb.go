@@ -396,6 +396,149 @@ func (x *JMXLogin) GetPassword() string {
 	return ""
 }
 
+// GetMedusaFilesRequest asks for a version of the node's own bundle.
+type GetMedusaFilesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The SHA-256 of the certificate that Medusa has, or empty.
+	HeldSha256 []byte `protobuf:"bytes,1,opt,name=held_sha256,json=heldSha256,proto3" json:"held_sha256,omitempty"`
+	// A certificate request without names, in DER. Without one, the answer says only is_due.
+	Csr []byte `protobuf:"bytes,2,opt,name=csr,proto3" json:"csr,omitempty"`
+	// Medusa keeps a login of the operator's, so the bundle gets no permissions.
+	HasOwnLogin   bool `protobuf:"varint,3,opt,name=has_own_login,json=hasOwnLogin,proto3" json:"has_own_login,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetMedusaFilesRequest) Reset() {
+	*x = GetMedusaFilesRequest{}
+	mi := &file_agent_v1_login_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetMedusaFilesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetMedusaFilesRequest) ProtoMessage() {}
+
+func (x *GetMedusaFilesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_login_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetMedusaFilesRequest.ProtoReflect.Descriptor instead.
+func (*GetMedusaFilesRequest) Descriptor() ([]byte, []int) {
+	return file_agent_v1_login_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *GetMedusaFilesRequest) GetHeldSha256() []byte {
+	if x != nil {
+		return x.HeldSha256
+	}
+	return nil
+}
+
+func (x *GetMedusaFilesRequest) GetCsr() []byte {
+	if x != nil {
+		return x.Csr
+	}
+	return nil
+}
+
+func (x *GetMedusaFilesRequest) GetHasOwnLogin() bool {
+	if x != nil {
+		return x.HasOwnLogin
+	}
+	return false
+}
+
+// GetMedusaFilesResponse is empty if Medusa needs no new files, or cannot have any yet.
+type GetMedusaFilesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	IsDue bool                   `protobuf:"varint,1,opt,name=is_due,json=isDue,proto3" json:"is_due,omitempty"`
+	// In PEM. The chain starts with the leaf.
+	Chain   []byte `protobuf:"bytes,2,opt,name=chain,proto3" json:"chain,omitempty"`
+	Anchors []byte `protobuf:"bytes,3,opt,name=anchors,proto3" json:"anchors,omitempty"`
+	// Empty if the ring has no logins. The password is never logged.
+	Username      string `protobuf:"bytes,4,opt,name=username,proto3" json:"username,omitempty"`
+	Password      string `protobuf:"bytes,5,opt,name=password,proto3" json:"password,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetMedusaFilesResponse) Reset() {
+	*x = GetMedusaFilesResponse{}
+	mi := &file_agent_v1_login_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetMedusaFilesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetMedusaFilesResponse) ProtoMessage() {}
+
+func (x *GetMedusaFilesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_login_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetMedusaFilesResponse.ProtoReflect.Descriptor instead.
+func (*GetMedusaFilesResponse) Descriptor() ([]byte, []int) {
+	return file_agent_v1_login_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *GetMedusaFilesResponse) GetIsDue() bool {
+	if x != nil {
+		return x.IsDue
+	}
+	return false
+}
+
+func (x *GetMedusaFilesResponse) GetChain() []byte {
+	if x != nil {
+		return x.Chain
+	}
+	return nil
+}
+
+func (x *GetMedusaFilesResponse) GetAnchors() []byte {
+	if x != nil {
+		return x.Anchors
+	}
+	return nil
+}
+
+func (x *GetMedusaFilesResponse) GetUsername() string {
+	if x != nil {
+		return x.Username
+	}
+	return ""
+}
+
+func (x *GetMedusaFilesResponse) GetPassword() string {
+	if x != nil {
+		return x.Password
+	}
+	return ""
+}
+
 var File_agent_v1_login_proto protoreflect.FileDescriptor
 
 const file_agent_v1_login_proto_rawDesc = "" +
@@ -421,7 +564,18 @@ const file_agent_v1_login_proto_rawDesc = "" +
 	"jmx_logins\x18\x03 \x03(\v2\x16.csm.agent.v1.JMXLoginB\a\xea\xe0\x18\x03\x10\xe8\aR\tjmxLogins\"T\n" +
 	"\bJMXLogin\x12#\n" +
 	"\busername\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\busername\x12#\n" +
-	"\bpassword\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\bpasswordBEZCgithub.com/cassandra-security-manager/csm/protocol/agent/v1;agentv1b\x06proto3"
+	"\bpassword\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\bpassword\"\x80\x01\n" +
+	"\x15GetMedusaFilesRequest\x12'\n" +
+	"\vheld_sha256\x18\x01 \x01(\fB\x06\xea\xe0\x18\x02\b R\n" +
+	"heldSha256\x12\x1a\n" +
+	"\x03csr\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x01R\x03csr\x12\"\n" +
+	"\rhas_own_login\x18\x03 \x01(\bR\vhasOwnLogin\"\xbd\x01\n" +
+	"\x16GetMedusaFilesResponse\x12\x15\n" +
+	"\x06is_due\x18\x01 \x01(\bR\x05isDue\x12\x1e\n" +
+	"\x05chain\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\x05chain\x12\"\n" +
+	"\aanchors\x18\x03 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x10R\aanchors\x12#\n" +
+	"\busername\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\busername\x12#\n" +
+	"\bpassword\x18\x05 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\bpasswordBEZCgithub.com/cassandra-security-manager/csm/protocol/agent/v1;agentv1b\x06proto3"
 
 var (
 	file_agent_v1_login_proto_rawDescOnce sync.Once
@@ -435,19 +589,21 @@ func file_agent_v1_login_proto_rawDescGZIP() []byte {
 	return file_agent_v1_login_proto_rawDescData
 }
 
-var file_agent_v1_login_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_agent_v1_login_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_agent_v1_login_proto_goTypes = []any{
-	(*LeaseLoginRequest)(nil),    // 0: csm.agent.v1.LeaseLoginRequest
-	(*LeaseLoginResponse)(nil),   // 1: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginRequest)(nil),   // 2: csm.agent.v1.ReturnLoginRequest
-	(*ReturnLoginResponse)(nil),  // 3: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginRequest)(nil),  // 4: csm.agent.v1.GetRingLoginRequest
-	(*GetRingLoginResponse)(nil), // 5: csm.agent.v1.GetRingLoginResponse
-	(*JMXLogin)(nil),             // 6: csm.agent.v1.JMXLogin
-	(*durationpb.Duration)(nil),  // 7: google.protobuf.Duration
+	(*LeaseLoginRequest)(nil),      // 0: csm.agent.v1.LeaseLoginRequest
+	(*LeaseLoginResponse)(nil),     // 1: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginRequest)(nil),     // 2: csm.agent.v1.ReturnLoginRequest
+	(*ReturnLoginResponse)(nil),    // 3: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginRequest)(nil),    // 4: csm.agent.v1.GetRingLoginRequest
+	(*GetRingLoginResponse)(nil),   // 5: csm.agent.v1.GetRingLoginResponse
+	(*JMXLogin)(nil),               // 6: csm.agent.v1.JMXLogin
+	(*GetMedusaFilesRequest)(nil),  // 7: csm.agent.v1.GetMedusaFilesRequest
+	(*GetMedusaFilesResponse)(nil), // 8: csm.agent.v1.GetMedusaFilesResponse
+	(*durationpb.Duration)(nil),    // 9: google.protobuf.Duration
 }
 var file_agent_v1_login_proto_depIdxs = []int32{
-	7, // 0: csm.agent.v1.LeaseLoginResponse.lasts:type_name -> google.protobuf.Duration
+	9, // 0: csm.agent.v1.LeaseLoginResponse.lasts:type_name -> google.protobuf.Duration
 	6, // 1: csm.agent.v1.GetRingLoginResponse.jmx_logins:type_name -> csm.agent.v1.JMXLogin
 	2, // [2:2] is the sub-list for method output_type
 	2, // [2:2] is the sub-list for method input_type
@@ -467,7 +623,7 @@ func file_agent_v1_login_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_login_proto_rawDesc), len(file_agent_v1_login_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

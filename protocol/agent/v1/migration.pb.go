@@ -825,8 +825,16 @@ type MedusaFacts struct {
 	HasJmxLogin bool `protobuf:"varint,4,opt,name=has_jmx_login,json=hasJmxLogin,proto3" json:"has_jmx_login,omitempty"`
 	// It logs in as the role cassandra.
 	UsesDefaultRole bool `protobuf:"varint,5,opt,name=uses_default_role,json=usesDefaultRole,proto3" json:"uses_default_role,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The agent can give Medusa its files, and its login to JMX before Cassandra starts with one.
+	AgentServes bool `protobuf:"varint,6,opt,name=agent_serves,json=agentServes,proto3" json:"agent_serves,omitempty"`
+	// The file names the agent's files.
+	UsesAgentFiles bool `protobuf:"varint,7,opt,name=uses_agent_files,json=usesAgentFiles,proto3" json:"uses_agent_files,omitempty"`
+	// It names a login other than cassandra, which the agent keeps.
+	KeepsLogin bool `protobuf:"varint,8,opt,name=keeps_login,json=keepsLogin,proto3" json:"keeps_login,omitempty"`
+	// Why the agent cannot serve Medusa, or why its last attempt failed.
+	Problem       string `protobuf:"bytes,9,opt,name=problem,proto3" json:"problem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MedusaFacts) Reset() {
@@ -892,6 +900,34 @@ func (x *MedusaFacts) GetUsesDefaultRole() bool {
 		return x.UsesDefaultRole
 	}
 	return false
+}
+
+func (x *MedusaFacts) GetAgentServes() bool {
+	if x != nil {
+		return x.AgentServes
+	}
+	return false
+}
+
+func (x *MedusaFacts) GetUsesAgentFiles() bool {
+	if x != nil {
+		return x.UsesAgentFiles
+	}
+	return false
+}
+
+func (x *MedusaFacts) GetKeepsLogin() bool {
+	if x != nil {
+		return x.KeepsLogin
+	}
+	return false
+}
+
+func (x *MedusaFacts) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
 }
 
 // Override is such an option.
@@ -1909,14 +1945,19 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x13own_audit_retention\x18\x0e \x01(\bH\x00R\x11ownAuditRetention\x88\x01\x01\x12)\n" +
 	"\x10follows_manifest\x18\x0f \x01(\bR\x0ffollowsManifest\x121\n" +
 	"\x06medusa\x18) \x01(\v2\x19.csm.agent.v1.MedusaFactsR\x06medusaB\x16\n" +
-	"\x14_own_audit_retention\"\xae\x01\n" +
+	"\x14_own_audit_retention\"\xbf\x02\n" +
 	"\vMedusaFacts\x12\x17\n" +
 	"\ais_read\x18\x01 \x01(\bR\x06isRead\x12\x1d\n" +
 	"\n" +
 	"has_bundle\x18\x02 \x01(\bR\thasBundle\x12\x17\n" +
 	"\ahas_tls\x18\x03 \x01(\bR\x06hasTls\x12\"\n" +
 	"\rhas_jmx_login\x18\x04 \x01(\bR\vhasJmxLogin\x12*\n" +
-	"\x11uses_default_role\x18\x05 \x01(\bR\x0fusesDefaultRole\"E\n" +
+	"\x11uses_default_role\x18\x05 \x01(\bR\x0fusesDefaultRole\x12!\n" +
+	"\fagent_serves\x18\x06 \x01(\bR\vagentServes\x12(\n" +
+	"\x10uses_agent_files\x18\a \x01(\bR\x0eusesAgentFiles\x12\x1f\n" +
+	"\vkeeps_login\x18\b \x01(\bR\n" +
+	"keepsLogin\x12!\n" +
+	"\aproblem\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\xc8\x01R\aproblem\"E\n" +
 	"\bOverride\x12\x18\n" +
 	"\x03key\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x03key\x12\x1f\n" +
 	"\x06change\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x06change\"n\n" +

@@ -1,23 +1,25 @@
-package survey_test
+//go:build unix
+
+package medusa_test
 
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/agent/survey"
+	"github.com/cassandra-security-manager/csm/agent/medusa"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 func TestMedusaIsFoundByItsFileOrItsProgram(t *testing.T) {
 	for file, want := range map[string]bool{
 		"etc/medusa/medusa.ini":         true,
-		"usr/local/bin/medusa":          true,
 		"opt/venv/bin/medusa":           true,
 		"etc/medusa/medusa-example.ini": false,
-		"usr/bin/medusa/README":         false,
+		"opt/venv/bin/medusa/README":    false,
 		"opt/other/bin/medusa":          false,
 	} {
 		root := t.TempDir()
@@ -28,7 +30,7 @@ func TestMedusaIsFoundByItsFileOrItsProgram(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if got := survey.HasMedusa(root, "/opt/venv/bin"); got != want {
+		if got := medusa.IsInstalled(filepath.Join(root, medusa.DefaultConfig), filepath.Join(root, "opt/venv/bin")); got != want {
 			t.Errorf("with %s: got %t, want %t", file, got, want)
 		}
 	}
@@ -53,23 +55,31 @@ func TestMedusasFileSaysHowItReachesCassandra(t *testing.T) {
 		"the agent's login to JMX": {"[cassandra]\nnodetool_password_file_path = /tls/csm-jmxremote.password\n",
 			&agentv1.MedusaFacts{HasJmxLogin: true}},
 	} {
-		root := t.TempDir()
-		for file, text := range map[string]string{"etc/medusa/medusa.ini": c.file, "b/cert": ""} {
-			if err := os.MkdirAll(filepath.Dir(filepath.Join(root, file)), 0o700); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(filepath.Join(root, file), []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
+		bundle := t.TempDir()
+		must(t, os.WriteFile(filepath.Join(bundle, "cert"), nil, 0o600))
 
 		c.want.IsRead = true
-		if got := survey.ReadMedusa(root, ""); !proto.Equal(got, c.want) {
+		if got := read(t, strings.ReplaceAll(c.file, "/b/", bundle+"/")).Facts(); !proto.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
+}
 
-	if got := survey.ReadMedusa(t.TempDir(), ""); got != nil {
-		t.Errorf("without Medusa: got %v, want nil", got)
+const stores = "/tls"
+
+func read(t *testing.T, text string) medusa.Config {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "medusa.ini")
+	must(t, os.WriteFile(path, []byte(text), 0o600))
+
+	c, err := medusa.Read(path, stores)
+	must(t, err)
+	return c
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }
