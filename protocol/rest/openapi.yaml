@@ -18486,6 +18486,15 @@ components:
     SecurePlan:
       additionalProperties: false
       properties:
+        agentApplications:
+          description: tools that get their files from the agents; give each a login
+          examples:
+            - - medusa
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         applications:
           description: tools that CSM has found; give each a login and a bundle
           examples:

@@ -1,9 +1,12 @@
 package migration
 
 import (
+	"context"
+	"fmt"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -20,21 +23,68 @@ func (d *draft) hasMedusa() bool {
 	return slices.ContainsFunc(d.reported, func(n hostnames.Node) bool { return n.Instance.HasMedusa })
 }
 
-// foundApplications returns the tools that get a role and a file without --app.
-func (d *draft) foundApplications() []string {
-	lacksBundle := func(n hostnames.Node) bool {
-		return n.Instance.HasMedusa && !n.Instance.GetMigration().GetDoors().GetMedusa().GetHasBundle()
-	}
-	if len(d.roleStages()) == 0 || !slices.ContainsFunc(d.reported, lacksBundle) {
-		return nil
+// agentsServeMedusa reports whether Medusa is found, and needs no step by hand on any node.
+func (d *draft) agentsServeMedusa() bool {
+	return d.isRelease13 && d.hasMedusa() && !slices.ContainsFunc(d.reported, func(n hostnames.Node) bool {
+		return n.Instance.HasMedusa && !n.Instance.GetMigration().GetDoors().GetMedusa().GetAgentServes()
+	})
+}
+
+// foundApplications returns the tools that get a role without --app. Agents give byAgents their files, and the others get a zip.
+func (d *draft) foundApplications() (withFiles, byAgents []string) {
+	var needsRole, needsFile bool
+	for _, n := range d.reported {
+		found := n.Instance.GetMigration().GetDoors().GetMedusa()
+		if !n.Instance.HasMedusa || found.GetHasBundle() {
+			continue
+		}
+
+		isServed := d.isRelease13 && found.GetAgentServes()
+		needsRole, needsFile = needsRole || !isServed || !found.KeepsLogin, needsFile || !isServed
 	}
 
-	// A ring with logins may have a role of that name, which would fail the request that writes the roles.
-	hasLogins := func(m *member) bool { return m.Origin.HasLogins() }
-	if d.roles == nil && slices.ContainsFunc(d.members, hasLogins) {
-		return nil
+	switch {
+	case !needsRole:
+		return nil, nil
+	case needsFile && d.writesNewRoles():
+		return []string{medusa}, nil
+	case !needsFile && (d.writesNewRoles() || d.canAddRole()):
+		return nil, []string{medusa}
 	}
-	return []string{medusa}
+	return nil, nil
+}
+
+// writesNewRoles is false for a ring with logins and unknown roles. It may have a role of that name, which would fail the request.
+func (d *draft) writesNewRoles() bool {
+	hasLogins := func(m *member) bool { return m.Origin.HasLogins() }
+	return len(d.roleStages()) > 0 && (d.roles != nil || !slices.ContainsFunc(d.members, hasLogins))
+}
+
+// canAddRole reports whether a secured ring can get a role without a password of the operator's.
+func (d *draft) canAddRole() bool { return d.roles != nil && d.roles.HasOwnSuperuser }
+
+// Secured says how far `csm cluster secure` has taken a cluster. A run that goes back does not count.
+type Secured struct {
+	// HasRoles is true once a run has written its roles, or if it writes none. HasLogins is true if it has or gets logins.
+	HasRoles, HasLogins bool
+}
+
+// ReadSecured tells when agents may get bundles for Medusa. A bundle from before the roles would lack its login.
+func ReadSecured(ctx context.Context, q state.Querier, cluster string) (Secured, error) {
+	runs, err := readBareRuns(ctx, q, `cluster = ?1 AND (end_ms = 0 OR end_ms >= (SELECT created_ms FROM clusters WHERE name = ?1))`, cluster)
+	if err != nil {
+		return Secured{}, fmt.Errorf("read the migrations of %s: %w", cluster, err)
+	}
+
+	for _, r := range runs { // newest first
+		if r.Secure == nil || r.Back {
+			continue
+		}
+		if hasLogins := !r.Secure.skips(StageLogins); r.Secure.RolesWritten || r.State == Done || !hasLogins {
+			return Secured{HasRoles: true, HasLogins: hasLogins}, nil
+		}
+	}
+	return Secured{}, nil
 }
 
 // stoppedBackups names each node whose Medusa would fail after the step, or would write empty backups.
@@ -58,7 +108,8 @@ func (s step) stoppedBackups() (out []Reason) {
 		}
 
 		if problem, remedy := s.whyBackupsStop(m, found); problem != "" {
-			out = append(out, Reason{Code: "backups-would-stop", Node: m.node, Except: medusa, NeedsPerson: true,
+			needsPerson := !found.AgentServes || found.Problem != ""
+			out = append(out, Reason{Code: "backups-would-stop", Node: m.node, Except: medusa, NeedsPerson: needsPerson,
 				Message: "Medusa on " + resource.Last(m.node) + " " + problem, Remedy: orAllow(remedy, medusa)})
 		}
 	}
@@ -67,16 +118,12 @@ func (s step) stoppedBackups() (out []Reason) {
 
 // whyBackupsStop returns an empty problem if the member's Medusa has what the step demands.
 func (s step) whyBackupsStop(m *member, found *agentv1.MedusaFacts) (problem, remedy string) {
-	file := resource.Last(s.Spec.Cluster) + "-" + medusa
-	edit := "unpack " + file + ".zip into a folder DIR on the node, and run `sh DIR/run.sh --edit /etc/medusa/medusa.ini`"
-	if !found.IsRead {
-		edit += ". The agent must be able to read that file"
-	}
-	makeFile := ". Without that zip, first run `csm cluster secure " + resource.Last(s.Spec.Cluster) + " --app medusa`"
+	cluster := resource.Last(s.Spec.Cluster)
+	makeFile := "run `csm cluster secure " + cluster + " --app medusa`"
 
 	if s.at == beforeRetire {
 		if found.UsesDefaultRole && s.sparesDefaultRole() {
-			return "logs in as cassandra, so its backups would stop", edit + makeFile
+			return "logs in as cassandra, so its backups would stop", medusaRemedy(cluster, found, makeFile)
 		}
 		return "", ""
 	}
@@ -86,10 +133,31 @@ func (s step) whyBackupsStop(m *member, found *agentv1.MedusaFacts) (problem, re
 
 	switch {
 	case demandsMore && !found.HasBundle:
-		return "has no bundle, so its backups would stop", edit + makeFile
-	case !from.JVM.JMXLogin && to.JVM.JMXLogin && !found.HasJmxLogin:
+		return "has no bundle, so its backups would stop", medusaRemedy(cluster, found, makeFile)
+	case !from.JVM.JMXLogin && to.JVM.JMXLogin && !found.HasJmxLogin && !found.AgentServes:
+		file := cluster + "-" + medusa
 		return "has no login to JMX, so its backups would be empty",
-			edit + ". If that zip has no such login, first run `csm bundle renew " + file + " --jmx --out " + file + ".zip --replace`"
+			medusaRemedy(cluster, found, "run `csm bundle renew "+file+" --jmx --out "+file+".zip --replace`")
 	}
 	return "", ""
+}
+
+// medusaRemedy says what the agent lacks, and else how to do its work by hand. getZip is the step that makes a fitting zip.
+func medusaRemedy(cluster string, found *agentv1.MedusaFacts, getZip string) string {
+	if found.AgentServes && found.Problem == "" {
+		return "wait a minute for its agent to give it one"
+	}
+	if found.AgentServes {
+		return "its agent has failed to give it one, and retries: " + found.Problem
+	}
+
+	byHand := "unpack " + cluster + "-medusa.zip into a folder DIR on the node, and run `sh DIR/run.sh --edit /etc/medusa/medusa.ini`. " +
+		"To get that zip, " + getZip
+	if !found.IsRead {
+		return "let the agent's user read medusa.ini. Unless the agent may edit files, also " + byHand
+	}
+	if found.Problem != "" {
+		return "its agent cannot set it up (" + found.Problem + "). Correct that, or " + byHand
+	}
+	return byHand
 }

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
@@ -49,6 +50,9 @@ func TestNoStepStopsMedusasBackups(t *testing.T) {
 	r.gives("", "a login to JMX", withMedusa(&agentv1.MedusaFacts{IsRead: true, HasBundle: true, HasJmxLogin: true}), jmxLogin)
 	r.gives("", "JMX had its login", bundled, jmxLogin, fromOrigin(func(s *settings) { s.JVM.JMXLogin = true }))
 
+	r.gives(held, "the agent has no files yet", withMedusa(&agentv1.MedusaFacts{IsRead: true, AgentServes: true}))
+	r.gives("", "the agent adds the login to JMX", withMedusa(&agentv1.MedusaFacts{IsRead: true, HasBundle: true, AgentServes: true}), jmxLogin)
+
 	inPass(t, tlschange.Encrypt, r.ask).gives("", "an earlier pass", stock)
 	inPass(t, tlschange.Require, gateAt(beforeEdit, step.stoppedBackups)).gives(held, "within the pass", stock)
 
@@ -72,16 +76,22 @@ func TestFindingMedusaGivesItARole(t *testing.T) {
 		return func(s *scene) any {
 			n := s.node("a").Migration
 			reported := []hostnames.Node{{Instance: &agentv1.InstanceFacts{HasMedusa: n.Doors.Medusa != nil, Migration: n}}}
-			return (&draft{run: s.run, facts: s.facts, reported: reported, roles: roles}).foundApplications()
+			return fmt.Sprint((&draft{run: s.run, facts: s.facts, reported: reported, roles: roles}).foundApplications())
 		}
 	}
-	stock := withMedusa(&agentv1.MedusaFacts{IsRead: true})
+	stock, served := withMedusa(&agentv1.MedusaFacts{IsRead: true}), withMedusa(&agentv1.MedusaFacts{IsRead: true, AgentServes: true})
+	noRoles := skipping(stageNames(func(x *stage) bool { return x.writesRoles })...)
+	const withFile, onlyRole, nothing = "[medusa] []", "[] [medusa]", "[] []"
 
 	r := inPass(t, 0, ask(nil))
-	r.gives("[medusa]", "an open ring", stock)
-	r.gives("[]", "no Medusa")
-	r.gives("[]", "it has a bundle", withMedusa(&agentv1.MedusaFacts{HasBundle: true}))
-	r.gives("[]", "no roles are written", stock, skipping(stageNames(func(x *stage) bool { return x.writesRoles })...))
-	r.gives("[]", "unknown roles", stock, fromOrigin(requireLogins))
-	inPass(t, 0, ask(&RingRoles{})).gives("[medusa]", "known roles", stock, fromOrigin(requireLogins))
+	r.gives(withFile, "an open ring", stock)
+	r.gives(onlyRole, "its agent serves it", served)
+	r.gives(withFile, "with controllers of 1.2", served, before13)
+	r.gives(nothing, "it keeps its login", withMedusa(&agentv1.MedusaFacts{IsRead: true, AgentServes: true, KeepsLogin: true}))
+	r.gives(nothing, "no Medusa")
+	r.gives(nothing, "it has a bundle", withMedusa(&agentv1.MedusaFacts{HasBundle: true}))
+	r.gives(nothing, "no roles are written", stock, noRoles)
+	r.gives(nothing, "unknown roles", stock, fromOrigin(requireLogins))
+	inPass(t, 0, ask(&RingRoles{})).gives(withFile, "known roles", stock, fromOrigin(requireLogins))
+	inPass(t, 0, ask(&RingRoles{HasOwnSuperuser: true})).gives(onlyRole, "a secured ring", served, noRoles)
 }

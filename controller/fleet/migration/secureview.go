@@ -28,6 +28,8 @@ type SecurePlan struct {
 	HasSuperuser bool     `json:"hasSuperuser,omitempty" doc:"CSM has its own superuser on the ring, so the run needs no password"`
 	Applications []string `json:"applications,omitempty" example:"medusa" doc:"tools that CSM has found; give each a login and a bundle"`
 
+	AgentApplications []string `json:"agentApplications,omitempty" example:"medusa" doc:"tools that get their files from the agents; give each a login"`
+
 	CanSkip []string `json:"canSkip,omitempty" doc:"the stages that skip takes"`
 	CanAdd  []string `json:"canAdd,omitempty" doc:"the stages that add takes"`
 
@@ -143,7 +145,8 @@ func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
 	a := d.advise(p)
 	v := &SecurePlan{Stages: d.describeStages(), Restarts: p.countRestarts(), Quiet: d.Spec.Quiet.String(), Warnings: a.warnings,
 		Notes: a.notes, Clients: []SecureClient{}, HostNames: d.addedHostNames(), isIncomplete: len(blindNodes(d.facts, true)) > 0}
-	v.brief, v.Applications = len(d.briefClients()), d.foundApplications()
+	v.brief = len(d.briefClients())
+	v.Applications, v.AgentApplications = d.foundApplications()
 	v.CanSkip, v.CanAdd = stageNames(func(*stage) bool { return true }), stageNames((*stage).canBeAdded)
 	if d.roles != nil {
 		v.Roles, v.HasSuperuser = d.roles.Names, d.roles.HasOwnSuperuser

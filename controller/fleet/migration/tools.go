@@ -29,11 +29,13 @@ func (d *draft) adviseOnTools(a *advice) {
 	}
 
 	for _, tool := range knownTools {
-		if where := d.locateTool(tool.name); where != "" {
+		if where := d.locateTool(tool.name); tool.name == medusa && d.agentsServeMedusa() {
+			a.note("Medusa " + where + ". The agents give it a certificate and a login, and edit medusa.ini")
+		} else if where != "" {
 			a.warn("%s %s. Its %s stop unless it uses the file that `--app %s` writes", tool.title, where, tool.stops, tool.name)
 		}
 	}
-	if d.hasMedusa() && d.isRelease13 {
+	if d.hasMedusa() && d.isRelease13 && !d.agentsServeMedusa() {
 		a.warn("CSM waits before each step that would stop Medusa, until medusa.ini names a bundle (docs/guides/tools.md#medusa)")
 	}
 	d.adviseOnHistory(a)

@@ -1,6 +1,7 @@
 package protection
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -18,11 +19,17 @@ func (n Node) lockedOutBackups(required []string) []health.Condition {
 	}
 
 	const edit = "; then unpack the file on the node, and run its `run.sh --edit /etc/medusa/medusa.ini`. If you do not use Medusa, remove medusa.ini"
+	lacksTLS := slices.Contains(required, tlschange.ClientTLS) && !medusa.HasTls
+	lacksJMXLogin := slices.Contains(required, tlschange.JMXLogin) && !medusa.HasJmxLogin
+
 	switch id := n.clusterID(); {
-	case slices.Contains(required, tlschange.ClientTLS) && !medusa.HasTls:
+	case medusa.AgentServes && (lacksTLS || lacksJMXLogin):
+		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s makes no backups until its agent has set it up: %s", n.id(),
+			cmp.Or(medusa.Problem, "that takes a minute")).Fix("if this lasts, run {}, which creates Medusa's role", "csm cluster secure "+id)}
+	case lacksTLS:
 		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s has no TLS settings, so its backups fail", n.id()).
 			Fix("run {}"+edit, "csm cluster secure "+id+" --app medusa")}
-	case slices.Contains(required, tlschange.JMXLogin) && !medusa.HasJmxLogin:
+	case lacksJMXLogin:
 		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s has no login to JMX, so its backups are empty", n.id()).
 			Fix("run {}"+edit, "csm bundle renew "+id+"-medusa --jmx")}
 	}

@@ -19,6 +19,7 @@ func TestAMedusaThatCannotReachItsNodeIsReported(t *testing.T) {
 		"no Medusa":         {nil, both, ""},
 		"an unread file":    {&agentv1.MedusaFacts{}, both, ""},
 		"no TLS":            {&agentv1.MedusaFacts{IsRead: true}, tls, "its backups fail"},
+		"its agent fails":   {&agentv1.MedusaFacts{IsRead: true, AgentServes: true, Problem: "no role"}, tls, "no role"},
 		"no need of TLS":    {&agentv1.MedusaFacts{IsRead: true}, []string{tlschange.AuditLogOn}, ""},
 		"its own settings":  {&agentv1.MedusaFacts{IsRead: true, HasTls: true}, tls, ""},
 		"no login to JMX":   {&agentv1.MedusaFacts{IsRead: true, HasTls: true}, both, "its backups are empty"},

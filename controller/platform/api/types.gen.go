@@ -4106,20 +4106,21 @@ type SecureClient struct {
 }
 
 type SecurePlan struct {
-	Applications []string         `json:"applications,omitzero"` // tools that CSM has found; give each a login and a bundle
-	CanAdd       []string         `json:"canAdd,omitzero"`       // the stages that add takes
-	CanSkip      []string         `json:"canSkip,omitzero"`      // the stages that skip takes
-	Clients      []SecureClient   `json:"clients"`               // seen in the last 30 days
-	HasSuperuser bool             `json:"hasSuperuser,omitzero"` // CSM has its own superuser on the ring, so the run needs no password
-	HostNames    []AddedHostNames `json:"hostNames,omitzero"`    // add these to the names of the nodes before the start
-	Notes        []string         `json:"notes,omitzero"`        // side effects that need no decision
-	Quiet        string           `json:"quiet"`                 // how long clients are watched before each step that could cut them off
-	Restarts     int              `json:"restarts"`              // of single nodes, in all passes
-	Roles        []string         `json:"roles,omitzero"`        // the roles that the ring has, if CSM can read them
-	SecuredBy    string           `json:"securedBy,omitzero"`    // the migration that has already done all these stages
-	Stages       []SecureStage    `json:"stages"`
-	Unchosen     []string         `json:"unchosen,omitzero"` // the logins that lose their access, unless setLogins keeps them
-	Warnings     []string         `json:"warnings"`          // the outages, and what a person should decide before the start
+	AgentApplications []string         `json:"agentApplications,omitzero"` // tools that get their files from the agents; give each a login
+	Applications      []string         `json:"applications,omitzero"`      // tools that CSM has found; give each a login and a bundle
+	CanAdd            []string         `json:"canAdd,omitzero"`            // the stages that add takes
+	CanSkip           []string         `json:"canSkip,omitzero"`           // the stages that skip takes
+	Clients           []SecureClient   `json:"clients"`                    // seen in the last 30 days
+	HasSuperuser      bool             `json:"hasSuperuser,omitzero"`      // CSM has its own superuser on the ring, so the run needs no password
+	HostNames         []AddedHostNames `json:"hostNames,omitzero"`         // add these to the names of the nodes before the start
+	Notes             []string         `json:"notes,omitzero"`             // side effects that need no decision
+	Quiet             string           `json:"quiet"`                      // how long clients are watched before each step that could cut them off
+	Restarts          int              `json:"restarts"`                   // of single nodes, in all passes
+	Roles             []string         `json:"roles,omitzero"`             // the roles that the ring has, if CSM can read them
+	SecuredBy         string           `json:"securedBy,omitzero"`         // the migration that has already done all these stages
+	Stages            []SecureStage    `json:"stages"`
+	Unchosen          []string         `json:"unchosen,omitzero"` // the logins that lose their access, unless setLogins keeps them
+	Warnings          []string         `json:"warnings"`          // the outages, and what a person should decide before the start
 }
 
 type SecureProgress struct {

@@ -22,8 +22,10 @@ import (
 // CreateBundle makes a bundle, and saves it in a new file.
 type CreateBundle func(s *cli.Session, body api.NewBundleBody, path string) error
 
+const medusa = "medusa"
+
 // toolsOfJMX get a login to JMX by their names, because without one they fail, or even report an empty backup as done.
-var toolsOfJMX = []string{"medusa", "reaper"}
+var toolsOfJMX = []string{medusa, "reaper"}
 
 var notInID = regexp.MustCompile(`[^a-z0-9._-]+`)
 
@@ -36,6 +38,8 @@ type appFiles struct {
 	// pending are the roles of the applications that may lack their file. hasTried is true once the command has tried to make those.
 	pending  []string
 	hasTried bool
+	// forMedusa is false unless the operator or the plan asks for Medusa's zip. An unused one would hold each rotation.
+	forMedusa bool
 }
 
 func (f *appFiles) addFlags(c *cobra.Command) {
@@ -259,6 +263,9 @@ func (x *securing) hasFile(role string) (bool, error) {
 }
 
 func (x *securing) giveFile(role string, stages []api.SecureStage) error {
+	if role == medusa && !x.files.forMedusa {
+		return nil
+	}
 	if err := resource.CheckID("bundle", x.bundleID(role)); err != nil {
 		return err
 	}

@@ -86,6 +86,7 @@ func Secure(a *cli.App, adopt Adopt, create CreateBundle) *cobra.Command {
 		}
 		x.Session, s.Reason = s, cli.Pick(s.Reason, "csm cluster secure")
 		x.apps = withNames(x.apps, x.files.jmxApps)
+		x.files.forMedusa = slices.Contains(x.apps, medusa)
 		if err := cmp.Or(x.out.load(s), x.load(resource.Last(x.cluster))); err != nil {
 			return err
 		}
@@ -237,7 +238,8 @@ func (x *securing) resumeOrStart() (err error) {
 	}
 
 	x.keepNamed(p.Secure) // before the tools that CSM has found, whose logins the operator has not chosen
-	x.apps = withNames(x.apps, p.Secure.Applications)
+	x.files.forMedusa = x.files.forMedusa || slices.Contains(p.Secure.Applications, medusa)
+	x.apps = withNames(x.apps, slices.Concat(p.Secure.Applications, p.Secure.AgentApplications))
 	x.warnOfKeptStages(p.Secure.Stages)
 	if p.Secure.SecuredBy != "" && !x.DryRun {
 		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err != nil {
