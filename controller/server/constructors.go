@@ -260,7 +260,7 @@ func (s Services) historyMover() archivering.Mover {
 
 func (s Services) bundles() *lifecycle.Service {
 	return &lifecycle.Service{Env: s.Env, Database: s.Database, Fleet: s.Fleet, Authorities: s.Authorities, Issuance: s.Issuance,
-		Keyring: s.Keyring, Ledger: s.Ledger, GatewayProblem: gatewayapi.Problem(s.Env, s.Ledger)}
+		Keyring: s.Keyring, Ledger: s.Ledger, GatewayProblem: gatewayapi.Problem(s.Env, s.Ledger), ReadSecured: migration.ReadSecured}
 }
 
 func (s Services) temporaryAccess() feature.Feature {

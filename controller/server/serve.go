@@ -137,14 +137,15 @@ func (s *server) agentAPI() *agentapi.Server {
 		Fleet: s.Fleet, Joining: s.Joining, Store: s.Store, Log: s.node, Issuer: s.Router.Issuer(s.Issuance),
 		Linearize: s.node.Linearize, Grace: s.Grace.Open,
 		SystemCA: s.SystemCA, RetiredRoots: s.upkeep.RetiredRoots,
-		Emergency:  s.Rotations.Emergency,
-		RingLogin:  s.Database.AgentLogin,
-		JMXLogins:  s.Database.JMXLogins,
-		Relays:     s.Relays,
-		Tickets:    s.Tickets.Config,
-		Met:        func(result string) { s.Metrics.Handshakes.WithLabelValues(result).Inc() },
-		Ready:      func() bool { return s.upkeep.Ready() && s.Tickets.Asked() },
-		Controller: s.Installation.Name, TrustDomain: s.Installation.TrustDomain(), Clock: s.Clock, Logger: s.Logger,
+		Emergency:   s.Rotations.Emergency,
+		RingLogin:   s.Database.AgentLogin,
+		JMXLogins:   s.Database.JMXLogins,
+		MedusaFiles: s.bundles().MedusaFiles,
+		Relays:      s.Relays,
+		Tickets:     s.Tickets.Config,
+		Met:         func(result string) { s.Metrics.Handshakes.WithLabelValues(result).Inc() },
+		Ready:       func() bool { return s.upkeep.Ready() && s.Tickets.Asked() },
+		Controller:  s.Installation.Name, TrustDomain: s.Installation.TrustDomain(), Clock: s.Clock, Logger: s.Logger,
 	}
 	if s.Vault != nil { // a nil client in the interface would not be nil
 		d.Logins = s.Vault

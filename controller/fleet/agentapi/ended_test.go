@@ -29,6 +29,10 @@ func TestAnAgentThatWasSuspendedOnTheLeaderGetsNoLoginHere(t *testing.T) {
 			_, err := c.GetRingLogin(t.Context(), &agentv1.GetRingLoginRequest{})
 			return err
 		},
+		"n5": func(c agentv1.AgentServiceClient) error {
+			_, err := c.GetMedusaFiles(t.Context(), &agentv1.GetMedusaFilesRequest{})
+			return err
+		},
 		"n4": func(c agentv1.AgentServiceClient) error {
 			_, err := c.ReportInventory(t.Context(), &agentv1.ReportInventoryRequest{})
 			return err

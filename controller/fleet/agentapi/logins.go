@@ -81,3 +81,18 @@ func (s *Server) GetRingLogin(ctx context.Context, r *agentv1.GetRingLoginReques
 	s.Logger.InfoContext(ctx, "lent a Cassandra login", "node", resource.Short(c.Node), "role", role)
 	return &agentv1.GetRingLoginResponse{Username: role, Password: password}, nil
 }
+
+// GetMedusaFiles serves the Medusa of the caller's own node.
+func (s *Server) GetMedusaFiles(ctx context.Context, r *agentv1.GetMedusaFilesRequest) (*agentv1.GetMedusaFilesResponse, error) {
+	c := callerOf(ctx)
+	if s.MedusaFiles == nil {
+		return &agentv1.GetMedusaFilesResponse{}, nil
+	}
+
+	if len(r.Csr) > 0 {
+		if err := s.limits.allow("medusa "+c.id.Path, s.Clock.Now(), loginsPerSecond, loginBurst); err != nil {
+			return nil, err
+		}
+	}
+	return s.MedusaFiles(ctx, c.Node, c.id.String(), r)
+}

@@ -97,6 +97,8 @@ type Deps struct {
 	RingLogin func(ctx context.Context, cluster, identity string) (role string, password []byte, err error)
 	// JMXLogins returns the logins of a cluster's tools. It is nil only if RingLogin is.
 	JMXLogins func(ctx context.Context, cluster string) ([]*agentv1.JMXLogin, error)
+	// MedusaFiles serves the Medusa of a node, given by its full name. It may be nil.
+	MedusaFiles func(ctx context.Context, node, actor string, r *agentv1.GetMedusaFilesRequest) (*agentv1.GetMedusaFilesResponse, error)
 	// Relays asks agents for connections to their CQL ports. If it is nil, none is asked.
 	Relays *relay.Relays
 	// Controller is this controller's name. TrustDomain is the SPIFFE trust domain of the system.

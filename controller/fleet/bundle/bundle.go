@@ -7,6 +7,7 @@ package bundle
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -54,9 +55,9 @@ const RolePrefix = "bundle_"
 
 // Spec is what all versions of a bundle share.
 type Spec struct {
-	// Cluster and Application are full names. A temporary bundle has no application.
+	// Cluster and Application are full names. A temporary bundle and a node's have no application.
 	Cluster, Application string
-	// Owner is a subject, such as user:alice.
+	// Owner is a subject, such as user:alice, or the full name of a node.
 	Owner string
 	// Roles are the database roles that each version's login role is granted.
 	Roles                []string
@@ -71,6 +72,9 @@ type Spec struct {
 
 // Temporary reports whether the bundle is a person's access for a limited time.
 func (s Spec) Temporary() bool { return !s.Until.IsZero() }
+
+// IsOfNode reports whether the agent of the node Owner keeps the bundle, for Medusa.
+func (s Spec) IsOfNode() bool { return strings.HasPrefix(s.Owner, s.Cluster+"/nodes/") }
 
 // Bundle is a series of files with which one application or person reaches one cluster.
 type Bundle struct {

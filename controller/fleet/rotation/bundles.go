@@ -80,6 +80,9 @@ func (r row) breakingVersions(b bundle.Bundle, uses bundle.Uses) (out []Bundle) 
 		if uses != nil && !b.Temporary() { // before that, the rotation waits for a revocation
 			x.remedy = renewalRemedy(resource.Last(b.Name), v, survivors)
 		}
+		if b.IsOfNode() {
+			x.remedy = "wait a minute for the agent of " + resource.Last(b.Owner) + " to renew it; its log says why it cannot"
+		}
 		out = append(out, x)
 	}
 

@@ -42,7 +42,8 @@ func Feature(s *lifecycle.Service) feature.Feature {
 		Public:      map[string]http.Handler{"GET " + linkPath: linkHandler(s)},
 		Loops: []feature.Loop{{Name: "end bundles", AfterRestore: feature.Live, Leader: true, ByTenant: true, Every: time.Second,
 			Rest: 100 * time.Millisecond,
-			Wake: []string{bundle.EndingSignal}, Run: s.Sweep}},
+			Wake: []string{bundle.EndingSignal}, Run: s.Sweep},
+			{Name: "end the bundles of nodes", Leader: true, Every: time.Minute, Run: s.SweepNodes}},
 		Conditions: conditions(s),
 		Metrics:    []feature.Metrics{metrics(s)},
 	}

@@ -167,6 +167,10 @@ func specOf(tenant string, b NewBundleBody, caller string) (spec bundle.Spec, er
 
 func (s *api) draftRenew(ctx context.Context, name string, body RenewBundleBody) (*lifecycle.Draft, error) {
 	b, err := s.latest(ctx, "bundle:renew", name)
+	if err == nil && b.IsOfNode() {
+		err = fault.New(fault.Refused, "bundle-of-node", "the agent of %s renews this bundle", resource.Last(b.Owner)).
+			Do("to replace its files now, run `csm bundle revoke %s`", resource.Last(name))
+	}
 	if err == nil {
 		err = cmp.Or(b.CheckRenew(), s.checkApplication(ctx, b))
 	}

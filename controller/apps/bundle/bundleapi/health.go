@@ -53,12 +53,17 @@ func conditionsOf(b Bundle, now time.Time) (out []health.Condition) {
 	id := resource.Last(b.Name)
 	renew := "its owner " + b.Owner + " runs {} and gives the application the new file; " +
 		"if `csm app refresh` keeps it, see that log"
+	command := "csm bundle renew " + id
+	if b.isOfNode {
+		renew, command = "its agent renews it; see that log, and {}", "csm node get "+resource.Last(b.Owner)+" -c "+resource.Last(b.Cluster)
+	}
+
 	if b.newCA && !b.isSpare {
 		out = append(out, bundleOldCA.On(b.Name, "the bundle %s was made before the cluster %s got its present CA",
-			id, resource.Last(b.Cluster)).Fix(renew, "csm bundle renew "+id))
+			id, resource.Last(b.Cluster)).Fix(renew, command))
 	}
 	if c, due := expiryOf(b, now); due {
-		out = append(out, c.Fix(renew, "csm bundle renew "+id))
+		out = append(out, c.Fix(renew, command))
 	}
 	if c, found := oldVersionInUse(b, now); found {
 		out = append(out, c)

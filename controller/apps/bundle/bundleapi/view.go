@@ -46,6 +46,7 @@ type Bundle struct {
 
 	// newCA is true if the current version is older than the cluster's CA. isSpare is read only then.
 	newCA, isSpare bool
+	isOfNode       bool
 }
 
 // BundleVersion is one file of a bundle.
@@ -88,6 +89,9 @@ func (s signer) postdates(v bundle.Version) bool {
 // adviseOnNewCA returns "" if no version holds up a change of the cluster's CA.
 func (w *viewer) adviseOnNewCA(ctx context.Context, b bundle.Bundle, s signer) (string, error) {
 	current, cluster := b.Current(), resource.Last(b.Cluster)
+	if b.IsOfNode() { // its agent does all of this
+		return "", nil
+	}
 	if s.postdates(current) {
 		return fmt.Sprintf("%s has a new CA. Renew this bundle now, and restart the application with the new file. "+
 			"The present file works until %s at the latest. A rotation waits for it, unless an operator lets it break.",
@@ -151,7 +155,8 @@ func (w *viewer) viewAll(ctx context.Context, all []bundle.Bundle) (out []Bundle
 
 func viewOfSpec(name string, s bundle.Spec) Bundle {
 	return Bundle{Name: name, Application: s.Application, Cluster: s.Cluster, Owner: s.Owner, Roles: append([]string{}, s.Roles...),
-		Keyspace: s.Keyspace, Datacenter: s.Datacenter, Gateway: s.Gateway, State: string(bundle.Active), Versions: []BundleVersion{}}
+		Keyspace: s.Keyspace, Datacenter: s.Datacenter, Gateway: s.Gateway, State: string(bundle.Active), Versions: []BundleVersion{},
+		isOfNode: s.IsOfNode()}
 }
 
 func (w *viewer) view(ctx context.Context, b bundle.Bundle) (Bundle, error) {

@@ -45,7 +45,7 @@ func list(a *cli.App) *cobra.Command {
 			{Name: "OWNER", Wide: true}, {Name: "ROLES", Wide: true}}
 		return cli.PrintList(s, op.ListBundles(s.TenantName(), query), columns, func(b api.Bundle) []string {
 			return []string{resource.Last(b.Name), resource.Segment(b.Name, "tenants"),
-				cli.Pick(resource.Last(b.Application), "(temporary)"), resource.Last(b.Cluster), stateText(b), strconv.Itoa(b.Version),
+				holderOf(b, "(temporary)"), resource.Last(b.Cluster), stateText(b), strconv.Itoa(b.Version),
 				s.At(b.ExpireTime), lastUse(s, b.LastUseTime), b.Owner, strings.Join(b.Roles, ", ")}
 		})
 	})
@@ -74,7 +74,7 @@ func bundleView(s *cli.Session, b api.Bundle) ui.View {
 		p.Add("next", "%s", b.Next)
 	}
 	p.Add("bundle", "%s", b.Name)
-	p.Add("application", "%s", cli.Pick(resource.Last(b.Application), "none; this is temporary access"))
+	p.Add("application", "%s", holderOf(b, "none; this is temporary access"))
 	p.Add("cluster", "%s", resource.Last(b.Cluster))
 	p.Add("owner", "%s", b.Owner)
 	p.Add("roles", "%s", strings.Join(b.Roles, ", "))
@@ -102,4 +102,12 @@ func describeVersion(s *cli.Session, v api.BundleVersion) string {
 		lines = append(lines, v.Detail)
 	}
 	return strings.Join(lines, "\n")
+}
+
+// holderOf returns the application of a bundle, or what stands in its place.
+func holderOf(b api.Bundle, temporary string) string {
+	if resource.Parent(b.Owner) == b.Cluster {
+		return "(Medusa on " + resource.Last(b.Owner) + ")"
+	}
+	return cli.Pick(resource.Last(b.Application), temporary)
 }

@@ -109,7 +109,8 @@ func (s *Service) draftCertificate(ctx context.Context, d *Draft, defaultValidit
 		Validity: d.Spec.Validity, DefaultValidity: defaultValidity}
 	if d.Spec.Temporary() {
 		d.request.Validity = max(minValidity, s.Clock.Until(d.Spec.Until))
-	} else if err := s.limitToApplication(ctx, d); err != nil {
+	}
+	if err := s.limitToApplication(ctx, d); err != nil {
 		return err
 	}
 	if d.CSR != nil {
@@ -132,6 +133,10 @@ func (s *Service) draftCertificate(ctx context.Context, d *Draft, defaultValidit
 
 // limitToApplication applies the CA and the template that an application is restricted to.
 func (s *Service) limitToApplication(ctx context.Context, d *Draft) error {
+	if d.Spec.Temporary() || d.Spec.IsOfNode() {
+		return nil
+	}
+
 	app, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (access.Application, error) {
 		return access.ReadApplication(ctx, q, d.Spec.Application)
 	})
@@ -156,6 +161,9 @@ func (s *Service) draftLogin(ctx context.Context, d *Draft, can database.Capabil
 	}
 	d.login.Holder, d.login.Owner, d.login.MemberOf = d.Name, d.Spec.Owner, d.Spec.Roles
 	d.login.Spare = d.Spare
+	if d.Spec.IsOfNode() { // the owner of a role is a person
+		d.login.Owner = ""
+	}
 	if d.JMX && can.Login == database.LoginNone {
 		return fault.New(fault.Refused, "logins-off", "the cluster asks for no logins, so a bundle cannot have one for JMX").
 			Do("run `csm cluster secure %s --add jmx-login`", resource.Last(d.Spec.Cluster))

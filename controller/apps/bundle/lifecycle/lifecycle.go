@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -46,6 +47,8 @@ type Service struct {
 	// GatewayProblem says why drivers cannot connect through a gateway, or returns "".
 	GatewayProblem func(context.Context, gateway.Gateway) (string, error)
 	Ledger         ledger.Ledger
+	// ReadSecured is migration.ReadSecured.
+	ReadSecured func(ctx context.Context, q state.Querier, cluster string) (migration.Secured, error)
 }
 
 // Get returns one bundle.

@@ -50,6 +50,9 @@ func (s *Service) targetOf(ctx context.Context, spec bundle.Spec) (target, error
 		if t.anchors, err = gateway.ClientAnchors(ctx, q, spec.Cluster); err != nil {
 			return t, err
 		}
+		if spec.IsOfNode() { // Medusa connects to its own node
+			return t, nil
+		}
 		gateways, err := gateway.OfCluster(ctx, q, spec.Cluster)
 		if err == nil {
 			t.gateway, err = chooseGateway(gateways, spec)
