@@ -30,11 +30,19 @@ type site struct {
 	orders []string
 }
 
-// newSite starts two nodes, because a rotation needs a peer that verifies each node.
+// newSite starts two nodes, because a rotation needs a peer that verifies each node. Its agents do not find Medusa.
 func newSite(t *testing.T) *site {
-	python, dir := pythonTools(t), t.TempDir()
-	system, err := plainring.Start(t.Context(), plainring.Options{Dir: dir, Bin: programs.Dir(t), Cache: "../../../build/cassandra",
-		Nodes: 2, Seeds: 2, Controllers: 1, Env: true, JVM: ring.QuickRestarts, Say: func(text string) { t.Log(text) }})
+	s := startSite(t, plainring.Options{Dir: t.TempDir(), Nodes: 2, Seeds: 2})
+	s.setUpJavaTools(s.Ring.Nodes[0])
+	return s
+}
+
+// startSite has only Medusa and cqlsh.
+func startSite(t *testing.T, o plainring.Options) *site {
+	python, dir := pythonTools(t), o.Dir
+	o.Bin, o.Cache, o.Controllers, o.Env, o.JVM = programs.Dir(t), "../../../build/cassandra", 1, true, ring.QuickRestarts
+	o.Say = func(text string) { t.Log(text) }
+	system, err := plainring.Start(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,10 +57,10 @@ func newSite(t *testing.T) *site {
 		// Medusa streams to its own host name.
 		Enter: []string{"unshare", "--uts", "sh", "-c", `hostname "$NODE" && exec "$@"`, "-"}}
 
-	s.must(plainring.Exec(s.Driver(nil), `CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 2}`,
+	s.must(plainring.Exec(s.Driver(nil),
+		fmt.Sprintf(`CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': %d}`, o.Nodes),
 		`CREATE TABLE shop.orders (id text PRIMARY KEY)`))
 	s.setUpMedusa(node)
-	s.setUpJavaTools(node)
 	return s
 }
 
