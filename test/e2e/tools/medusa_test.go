@@ -18,15 +18,15 @@ import (
 )
 
 // newMedusaSite has one node, whose agent finds Medusa and may edit its file.
-func newMedusaSite(t *testing.T) *site {
+func newMedusaSite(t *testing.T, hasLogins bool) *site {
 	dir := t.TempDir()
-	return startSite(t, plainring.Options{Dir: dir, Nodes: 1,
+	return startSite(t, plainring.Options{Dir: dir, Nodes: 1, Passwords: hasLogins,
 		Local: "manage_yaml: true\n    hooks: {restart: restart-cassandra, timeout: 5m}\n    medusa_config: " + filepath.Join(dir, "medusa.ini")})
 }
 
 func TestTheAgentKeepsMedusaWorking(t *testing.T) {
 	tier.Full(t)
-	s := newMedusaSite(t)
+	s := newMedusaSite(t, false)
 	original := s.run("cat medusa.ini")
 	s.backsUp("before")
 
@@ -57,7 +57,7 @@ func TestTheAgentKeepsMedusaWorking(t *testing.T) {
 
 func TestTheAgentServesALaterMedusaThroughARotation(t *testing.T) {
 	tier.Full(t)
-	s := newMedusaSite(t)
+	s := newMedusaSite(t, false)
 	s.run("mv medusa.ini later.ini")
 	s.eventually("the plan has no Medusa", "csm cluster secure shop --dry-run >plan 2>&1 || true; ! grep Medusa.is.installed plan")
 
@@ -81,6 +81,20 @@ func TestTheAgentServesALaterMedusaThroughARotation(t *testing.T) {
 	if s.medusaLogin() == first {
 		t.Errorf("after the rotation: got the login %s, want another", first)
 	}
+}
+
+func TestMedusaKeepsItsLoginOnARingThatHadLogins(t *testing.T) {
+	tier.Full(t)
+	s := newMedusaSite(t, true)
+	s.must(plainring.Exec(s.Login(nil, "cassandra", "cassandra"), `CREATE ROLE backup WITH LOGIN = true AND PASSWORD = 'own'`))
+	s.run(`sed -i 's/^use_sudo.*/&\ncql_username = backup\ncql_password = own/' medusa.ini`)
+
+	s.eventually("the plan finds Medusa", "csm cluster secure shop --dry-run 2>&1 | grep 'The agents give it'")
+	_, err := s.Secure(t.Context(), "--quiet-period", "0s", "--app", "jobs").Wait()
+	s.must(err)
+	s.run("mkdir etc; unzip -q shop-jobs.zip -d etc/jobs; test $(grep -c cql_k8s_secrets_path medusa.ini) = 0")
+	s.launcher = "sh etc/jobs/run.sh"
+	s.backsUp("secured")
 }
 
 func (s *site) medusaFile(name string) string {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
@@ -57,7 +58,9 @@ func startSite(t *testing.T, o plainring.Options) *site {
 		// Medusa streams to its own host name.
 		Enter: []string{"unshare", "--uts", "sh", "-c", `hostname "$NODE" && exec "$@"`, "-"}}
 
-	s.must(plainring.Exec(s.Driver(nil),
+	driver := s.Login(nil, "cassandra", "cassandra") // Cassandra creates that role a while after its start
+	s.must(controllers.Eventually(t.Context(), time.Minute, func() error { return plainring.Connects(driver) }))
+	s.must(plainring.Exec(driver,
 		fmt.Sprintf(`CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': %d}`, o.Nodes),
 		`CREATE TABLE shop.orders (id text PRIMARY KEY)`))
 	s.setUpMedusa(node)

@@ -170,7 +170,7 @@ func (s *Service) checkMedusaOrder(ctx context.Context, o Order) (*Draft, error)
 
 	d, err := s.Check(ctx, o)
 	if fault.HasReason(err, "role-impossible") {
-		return nil, fault.From(err).Do("run `csm cluster secure %s --app medusa`", resource.Last(o.Spec.Cluster))
+		return nil, fault.From(err).Do("run `csm cluster secure %s`; while a run is in progress, add --app medusa", resource.Last(o.Spec.Cluster))
 	}
 	return d, err
 }
