@@ -43,7 +43,7 @@ func Feature(s *lifecycle.Service) feature.Feature {
 		Loops: []feature.Loop{{Name: "end bundles", AfterRestore: feature.Live, Leader: true, ByTenant: true, Every: time.Second,
 			Rest: 100 * time.Millisecond,
 			Wake: []string{bundle.EndingSignal}, Run: s.Sweep},
-			{Name: "end the bundles of nodes", Leader: true, Every: time.Minute, Run: s.SweepNodes}},
+			{Name: "end the bundles of nodes", AfterRestore: feature.Held, Leader: true, Every: time.Minute, Run: s.SweepNodes}},
 		Conditions: conditions(s),
 		Metrics:    []feature.Metrics{metrics(s)},
 	}
