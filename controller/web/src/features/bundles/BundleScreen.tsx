@@ -15,6 +15,7 @@ import { Time } from '@/ui/Time'
 import { DownloadBundle, NextForOwner, RenewBundle, RevokeBundle } from './BundleActions'
 import { BundleStatus, LastUse } from './BundleTable'
 import type { Bundle } from './bundle'
+import { purposeOf } from './bundle'
 import { snippetsOf } from './snippets'
 
 const logins = { certificate: 'With its certificate', password: 'With a generated password', none: 'None' }
@@ -53,7 +54,7 @@ export default function BundleScreen() {
             <Section title="Access">
               <Facts
                 facts={{
-                  Application: bundle.application ? <NameLink name={bundle.application} /> : 'None: temporary access',
+                  Application: bundle.application ? <NameLink name={bundle.application} /> : purposeOf(bundle),
                   Cluster: lastId(bundle.cluster),
                   Owner: actorName(bundle.owner),
                   'Database roles': bundle.roles?.join(', '),

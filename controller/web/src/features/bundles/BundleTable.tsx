@@ -10,6 +10,7 @@ import { Note } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { RenewAll } from './BundleActions'
+import { purposeOf } from './bundle'
 
 /** The state of a bundle, or of one of its versions. */
 export function BundleStatus({ state, renewalDue }: { state: string; renewalDue?: boolean }) {
@@ -38,7 +39,7 @@ export function BundleTable({ application }: { application?: string }) {
         Bundle: (bundle) => (
           <>
             <NameLink name={bundle.name} />
-            {!application && <Note>{bundle.application ? lastId(bundle.application) : 'Temporary access'}</Note>}
+            {!application && <Note>{bundle.application ? lastId(bundle.application) : purposeOf(bundle)}</Note>}
           </>
         ),
         Cluster: ({ cluster }) => lastId(cluster),

@@ -42,7 +42,8 @@ export function MigrationPlan({
 }: {
   plan: Schemas['MigrationPlan']
 }) {
-  const tools = secure?.applications?.filter((role) => !secure.roles?.includes(role)) ?? []
+  const found = [...(secure?.applications ?? []), ...(secure?.agentApplications ?? [])]
+  const tools = found.filter((role) => !secure?.roles?.includes(role))
   if (secure?.securedBy)
     return (
       <>

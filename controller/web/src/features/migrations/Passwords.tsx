@@ -205,7 +205,9 @@ export function Passwords({
   const isOffered = (needed || again) && state === 'running' && !back && [actor, subject].includes(creator)
   const plan = usePlan(cluster, isOffered)
   const present = [...(secure?.roles ?? []), ...(plan?.roles ?? [])]
-  const found = plan?.applications?.filter((role) => !present.includes(role)) ?? []
+  const found = [...(plan?.applications ?? []), ...(plan?.agentApplications ?? [])].filter(
+    (role) => !present.includes(role),
+  )
   return (
     <Action
       operation={api.setMigrationLogins}
