@@ -181,6 +181,21 @@ func (a *Applications) Owning(ctx context.Context, tenant string, names certific
 	return nil, err
 }
 
+// Behind is Owning that also finds an application whose request has a foreign common name, or foreign names beside its identity.
+// An operator can sign such a request, and the application then holds the key.
+func (a *Applications) Behind(ctx context.Context, tenant string, names certificate.Names, cn string) (*Application, error) {
+	app, err := a.Owning(ctx, tenant, names, cn)
+	for _, part := range []certificate.Names{names, {URIs: names.URIs}} {
+		if app != nil || err != nil {
+			break
+		}
+		if len(part.DNS)+len(part.IPs)+len(part.URIs) > 0 {
+			app, err = a.Owning(ctx, tenant, part, "")
+		}
+	}
+	return app, err
+}
+
 // tenantApplications spares Apply from decoding all applications of a tenant for each new one.
 var tenantApplications = derived.List[Application]{Name: "applications", From: map[string]string{"applications": "name"},
 	Child: func(app *Application) string { return app.Name },

@@ -65,7 +65,13 @@ func AddMaker(a *state.Apply, name string) error {
 	if !a.InForce(Schema) {
 		return nil
 	}
-	makers, err := usersBehind(a.Context(), a.Querier(), a.Envelope.GetActor())
+
+	actor := a.Envelope.GetActor()
+	if a.InForce(state.Release13) {
+		actor = subjectOf(actor)
+	}
+
+	makers, err := usersBehind(a.Context(), a.Querier(), actor)
 	for _, maker := range makers {
 		if _, err := a.Exec(`INSERT OR IGNORE INTO credential_makers VALUES (?,?,?)`, name, maker, collectionOf(name)); err != nil {
 			return err
@@ -74,10 +80,10 @@ func AddMaker(a *state.Apply, name string) error {
 	return err
 }
 
-// usersBehind returns the subject of a user, the user and the makers of an API key, or the makers of a trust rule.
+// usersBehind returns the subject of a person, the user and the makers of an API key, or the makers of a trust rule.
 func usersBehind(ctx context.Context, q state.Querier, actor string) ([]string, error) {
 	switch kind, id, _ := strings.Cut(actor, ":"); kind {
-	case "user":
+	case "user", "certificate":
 		return []string{actor}, nil
 	case "apikey":
 		owner, err := ownerOfKey(ctx, q, id)
@@ -118,7 +124,7 @@ func (kinds Kinds) ByMaker(ctx context.Context, q state.Querier, now time.Time) 
 			return nil, err
 		}
 		for _, m := range all {
-			makers, err := usersBehind(ctx, q, m.actor)
+			makers, err := usersBehind(ctx, q, subjectOf(m.actor))
 			if err != nil {
 				return nil, err
 			}

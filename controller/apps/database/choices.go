@@ -171,7 +171,7 @@ func (s *Service) ConfirmLogins(ctx context.Context, cluster string, logins []st
 	}
 
 	if forgetsSuperuser {
-		if err := s.propose(ctx, cluster, actor, &clusterv1.KeepDatabaseSuperuser{Cluster: cluster}); err != nil {
+		if err := s.forgetSuperuser(ctx, cluster, actor); err != nil {
 			return err
 		}
 	}

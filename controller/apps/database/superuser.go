@@ -127,6 +127,19 @@ func (s *Service) RenewSuperuser(ctx context.Context, c Connection, actor string
 	return []string{roles.SetPassword(roles.SuperuserRole(c.Role), hash)}, err
 }
 
+// forgetSuperuser refuses while a personal login may exist, because only that superuser could drop it.
+func (s *Service) forgetSuperuser(ctx context.Context, cluster, actor string) error {
+	left, err := s.roles(ctx, `cluster = ? AND source = ? AND state IN ('pending', 'active', 'ending')`, cluster, FromShell)
+	if err != nil {
+		return fmt.Errorf("read the personal logins: %w", err)
+	}
+	if len(left) > 0 {
+		return fault.New(fault.Refused, NoSuperuser, "without its superuser, CSM cannot end the personal login %q", left[0].Name).
+			Do("run `DROP ROLE %s` in `csm db shell --passwords FILE`, wait for the login's end, and repeat this command", roles.Quote(left[0].Name))
+	}
+	return s.propose(ctx, cluster, actor, &clusterv1.KeepDatabaseSuperuser{Cluster: cluster})
+}
+
 // replaceSuperuserPassword does nothing if CSM keeps no superuser. conn is the session of another superuser.
 func (s *Service) replaceSuperuserPassword(ctx context.Context, conn *ringdb.Conn, c Connection, actor string) error {
 	hash, err := s.SuperuserHash(ctx, c.Cluster)

@@ -22,6 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -113,6 +114,10 @@ func (f *Finder) judge(ctx context.Context, search *ledger.NameSearch, taken nod
 		if c.Withheld {
 			continue
 		}
+		if id, err := identity.Parse(c.Actor); err == nil && id.Kind == identity.Controller { // of a gateway that it serves
+			continue
+		}
+
 		leaf, err := c.Parsed()
 		if err != nil {
 			return nil, fmt.Errorf("parse %s: %w", c.Name, err)
@@ -148,7 +153,7 @@ func (f *Finder) judge(ctx context.Context, search *ledger.NameSearch, taken nod
 // findOwner returns the application whose exception would cover a certificate, or nil. As at issuance, an ACME account
 // has only the exception of its own application.
 func (f *Finder) findOwner(ctx context.Context, c *ledger.Certificate, commonName string) (*access.Application, error) {
-	owner, err := f.applications.Owning(ctx, c.Tenant, c.Names, commonName)
+	owner, err := f.applications.Behind(ctx, c.Tenant, c.Names, commonName)
 	if err != nil || owner == nil || !strings.HasPrefix(c.Actor, acme.ActorPrefix) {
 		return owner, err
 	}

@@ -109,6 +109,9 @@ func (r *run) describeStages() (out []SecureStage) {
 		if x.name == StageEncryption && s.skips(StageClientCertificates) {
 			v.Title = "require mutual TLS between nodes, and TLS from clients"
 		}
+		if x.name == StagePermissions && slices.Contains(r.Spec.Doors, StageChosenAccess) {
+			v.Title = "check permissions"
+		}
 
 		comesLast := x.name == StageRetire || x.name == StageChosenAccess
 		areRolesDone := x.set == nil && s.RolesWritten && (!comesLast || s.RolesFinished)

@@ -81,7 +81,7 @@ func (n Node) losses(required []string) []health.Condition {
 	}
 
 	c := protectionLost.On(n.Name, "%s %s", n.id(), strings.Join(texts, ", and "))
-	c.Affected = len(lost)
+	c.Affected, c.Parts = len(lost), lost
 	if s := n.running(); len(lost) == 1 && lost[0] == tlschange.AuditLogOn && (s == nil || s.Access.AuditLog) {
 		return []health.Condition{c.Fix("run {} on the node", "nodetool enableauditlog")}
 	}
@@ -134,7 +134,7 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 	}
 	if len(changes) == 0 {
 		if t := guard.GetRepairTime(); t != nil && now.Sub(t.AsTime()) < repairNoticeFor {
-			return []health.Condition{fileRepaired.On(n.Name, "another program weakened cassandra.yaml of %s, and the agent has repaired it: %s",
+			return []health.Condition{fileRepaired.On(n.Name, "another program weakened the configuration of %s, and the agent has repaired it: %s",
 				n.id(), strings.Join(guard.RepairedKeys, ", ")).From(t.AsTime()).
 				Fix("if configuration management writes the file, give it the settings from {}", export)}
 		}
@@ -154,7 +154,7 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 	}
 	c := fileWeakened.On(n.Name, "%s would weaken %s at its next start: %s", strings.Join(slices.Compact(files), " and "), n.id(),
 		strings.Join(keys, ", "))
-	c.Affected = len(changes)
+	c.Affected, c.Parts = len(changes), keys
 
 	switch why := n.whyNoRepair(); {
 	case n.Facts.GetDoors().GetFollowsManifest():

@@ -159,8 +159,15 @@ func (s *api) outliving(ctx context.Context, u login.User) (accounts, ended, cre
 				ended = append(ended, subject)
 			}
 		}
+
+		own, err := person.Own(ctx, q, u.Subject())
+		if err != nil {
+			return err
+		}
 		made, err := s.Credentials.ByMaker(ctx, q, s.Env.Clock.Now())
-		credentials = made[u.Subject()]
+		for _, subject := range own {
+			credentials = append(credentials, without(made[subject], credentials)...)
+		}
 		return err
 	})
 	return accounts, ended, credentials, err

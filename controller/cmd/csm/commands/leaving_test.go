@@ -29,7 +29,7 @@ func TestDisablingAUserEndsThePersonForGood(t *testing.T) {
 
 	certificate.prints(0, "user create ci --no-password")
 	certificate.prints(0, "access grant administrator ci --system")
-	service, _ := certificate.withKey("--user ci")
+	service, serviceKey := certificate.withKey("--user ci")
 	service.prints(0, "cluster join-command prod/kept --ip 10.0.0.8")
 
 	own, _ := certificate.withKey("--user bob")
@@ -41,7 +41,7 @@ func TestDisablingAUserEndsThePersonForGood(t *testing.T) {
 
 	ada.prints(0, "user disable bob --dry-run", "ends: the same person's account certificate:bob", "ends: the same person's account user:robert",
 		"ends: join token", "ends: controller join token", "ends: login link of ci")
-	ada.prints(0, "user disable bob", "ended: the same person's account certificate:bob")
+	ada.prints(0, "user disable bob", "ended: the same person's account certificate:bob", "keeps working: API key "+serviceKey)
 	ada.prints(0, "user enable bob")
 
 	certificate.prints(3, "whoami", "was revoked")

@@ -3,9 +3,14 @@
 package commands_test
 
 import (
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
 func TestAnApplicationGetsANodesNameOnlyByAnException(t *testing.T) {
@@ -56,6 +61,22 @@ func TestACertificateStopsRenewingItselfWhileANodeHasItsName(t *testing.T) {
 	u.prints(0, "cluster join-command next/n1 --dns n1.example")
 	u.prints(0, "app update sidecar --allow-node-names")
 	u.refreshes(0, "~/https.pem --force", "true", "ran the hook")
+}
+
+func TestACommonNameGivesAnApplicationNoNodesName(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.w.Cluster("prod")
+	u.prints(0, "cluster join-command prod/n1 --dns n1.db.example")
+	u.prints(0, "app create orders --ca internal")
+
+	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
+	u.must(err)
+	csr, err := certificate.CreateRequest(&x509.CertificateRequest{Subject: pkix.Name{CommonName: "n1.db.example"}}, key)
+	u.must(err)
+
+	u.file("orders.csr", string(certificate.EncodeRequest(csr)))
+	u.prints(3, "certificate issue --app orders --profile server --csr ~/orders.csr", "could pose as a Cassandra node")
 }
 
 func TestTheNodesOfAnotherTenantTakeNoName(t *testing.T) {

@@ -181,7 +181,7 @@ func nodeText(n api.PlannedNode) string {
 		text += "    " + keyChange(c).String() + "\n"
 	}
 	for _, c := range n.Loads {
-		text += "    the restart loads from cassandra.yaml: " + keyChange(c).String() + "\n"
+		text += "    the restart loads: " + keyChange(c).String() + "\n"
 	}
 	if len(n.Loses) > 0 {
 		text += "    warning: the restart turns off " + strings.Join(n.Loses, ", ") + "\n"

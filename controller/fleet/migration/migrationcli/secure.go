@@ -52,6 +52,8 @@ type securing struct {
 	adopt   Adopt
 	// hasSentLate is true once the command has sent the logins after the last pass.
 	hasSentLate bool
+	// hadSuperuser is true if CSM had its own superuser before the run.
+	hadSuperuser bool
 }
 
 // Secure is the verb secure of the noun cluster.
@@ -237,6 +239,7 @@ func (x *securing) resumeOrStart() (err error) {
 		return err
 	}
 
+	x.hadSuperuser = p.Secure.HasSuperuser
 	x.keepNamed(p.Secure) // before the tools that CSM has found, whose logins the operator has not chosen
 	x.files.forMedusa = x.files.forMedusa || slices.Contains(p.Secure.Applications, medusa)
 	x.apps = withNames(x.apps, slices.Concat(p.Secure.Applications, p.Secure.AgentApplications))

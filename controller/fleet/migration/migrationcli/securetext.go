@@ -324,7 +324,7 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 		}
 		if stateOf(result.Stages, "encryption") == "done" {
 			words := []string{"csm", "db", "shell", "-c", id}
-			if stateOf(result.Stages, "csm-superuser") != "done" {
+			if !x.hadSuperuser && stateOf(result.Stages, "csm-superuser") != "done" {
 				words = append(words, "--passwords", x.file)
 			}
 			out.add("To open cqlsh: %s", shell.Join(x.withFlags(words, "context", "tenant")...))

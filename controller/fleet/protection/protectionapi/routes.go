@@ -143,8 +143,9 @@ func (s service) describeLowering(ctx context.Context, call *rest.Call, p *plan.
 		return err
 	}
 
-	p.Add("no longer required: %s", cmp.Or(strings.Join(protection.Lowered(c.Required(), names), ", "), "nothing changes"))
-	p.Version = strings.Join(c.Required(), " ")
+	lowered := strings.Join(protection.Lowered(c.Required(), names), ", ")
+	p.Add("no longer required: %s", cmp.Or(lowered, "nothing changes"))
+	p.Version = strings.Join(c.Required(), " ") + "\n" + lowered
 	return nil
 }
 

@@ -155,3 +155,15 @@ func TestAnUrgentConditionPagesAtOnceAndAgainAfterARelapse(t *testing.T) {
 	f.hold(time.Hour)
 	f.told("")
 }
+
+func TestAnotherPartOfAConditionPagesAgain(t *testing.T) {
+	t.Parallel()
+	f, open := newFixture(t), doorOpen.On(prod+"/nodes/n1", "a door is open")
+
+	for _, part := range []string{"front", "back"} {
+		open.Affected, open.Parts = 1, []string{part}
+		f.nodes = []health.Condition{open}
+		f.hold(10 * time.Minute)
+	}
+	f.told("raise update#2")
+}

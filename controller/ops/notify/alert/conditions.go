@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -150,9 +151,14 @@ func (g conditionGroup) compare(name string, old Alert) comparison {
 		if len(g.conditions) > 1 {
 			m.item = fit(describe(c), 200)
 		}
-		for range max(c.Affected, 1) {
+		for i := range max(c.Affected, 1) {
 			counts[c.Resource]++
-			m.key = keyOf(sha256.Sum256(fmt.Append(nil, c.Resource, " ", counts[c.Resource])))
+			part := strconv.Itoa(counts[c.Resource])
+			if i < len(c.Parts) {
+				part = c.Parts[i]
+			}
+
+			m.key = keyOf(sha256.Sum256([]byte(c.Resource + " " + part)))
 			members = append(members, m)
 		}
 	}

@@ -157,7 +157,7 @@ func (s *api) restrict(ctx context.Context, r *issuance.Request, own []*access.A
 	tenant := r.Tenant
 	if own == nil {
 		r.Permit = func(g issuance.Granted) error {
-			app, err := s.applications.Owning(ctx, tenant, g.Names, g.CommonName)
+			app, err := s.applications.Behind(ctx, tenant, g.Names, g.CommonName)
 			if app == nil || err != nil {
 				return err
 			}
