@@ -81,7 +81,7 @@ func (n Node) losses(required []string) []health.Condition {
 	}
 
 	c := protectionLost.On(n.Name, "%s %s", n.id(), strings.Join(texts, ", and "))
-	c.Affected, c.Parts = len(lost), lost
+	c.Affected, c.Parts = len(lost), strings.Join(lost, "\n")
 	if s := n.running(); len(lost) == 1 && lost[0] == tlschange.AuditLogOn && (s == nil || s.Access.AuditLog) {
 		return []health.Condition{c.Fix("run {} on the node", "nodetool enableauditlog")}
 	}
@@ -154,7 +154,7 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 	}
 	c := fileWeakened.On(n.Name, "%s would weaken %s at its next start: %s", strings.Join(slices.Compact(files), " and "), n.id(),
 		strings.Join(keys, ", "))
-	c.Affected, c.Parts = len(changes), keys
+	c.Affected, c.Parts = len(changes), strings.Join(keys, "\n")
 
 	switch why := n.whyNoRepair(); {
 	case n.Facts.GetDoors().GetFollowsManifest():

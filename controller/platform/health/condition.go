@@ -28,8 +28,8 @@ type Condition struct {
 	Since    time.Time      `json:"since,omitzero"`
 	// Affected is how many things the message counts, if it counts any. An alert is sent again when it grows.
 	Affected int `json:"-"`
-	// Parts name those things, if they have names. An alert is then also sent again when one takes the place of another.
-	Parts []string `json:"-"`
+	// Parts names those things, one a line, if they have names. An alert is then also sent again when one takes the place of another.
+	Parts string `json:"-"`
 	// During holds the steps of a run that explain it. It defaults to those of its kind.
 	During Step `json:"-"`
 }

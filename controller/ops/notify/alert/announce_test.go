@@ -161,7 +161,7 @@ func TestAnotherPartOfAConditionPagesAgain(t *testing.T) {
 	f, open := newFixture(t), doorOpen.On(prod+"/nodes/n1", "a door is open")
 
 	for _, part := range []string{"front", "back"} {
-		open.Affected, open.Parts = 1, []string{part}
+		open.Affected, open.Parts = 1, part
 		f.nodes = []health.Condition{open}
 		f.hold(10 * time.Minute)
 	}

@@ -151,11 +151,13 @@ func (g conditionGroup) compare(name string, old Alert) comparison {
 		if len(g.conditions) > 1 {
 			m.item = fit(describe(c), 200)
 		}
+
+		parts := strings.Split(c.Parts, "\n")
 		for i := range max(c.Affected, 1) {
 			counts[c.Resource]++
 			part := strconv.Itoa(counts[c.Resource])
-			if i < len(c.Parts) {
-				part = c.Parts[i]
+			if c.Parts != "" && i < len(parts) {
+				part = parts[i]
 			}
 
 			m.key = keyOf(sha256.Sum256([]byte(c.Resource + " " + part)))
