@@ -104,21 +104,7 @@ func TestOnlyChosenLoginsGetInAndEachToItsKeyspaces(t *testing.T) {
 	s.mayNot(blog, readOrders)
 	s.run("db", "check")
 
-	t.Run("every stage is a protection", func(t *testing.T) {
-		s := system{s.System, t, s.ctx}
-		s.awaitOutput("protection prove shop", "local-logins", "restore-port")
-
-		lines := regexp.MustCompile(`(?m)^(auth_read_consistency_level|ssl_storage_port):.*\n`)
-		want := lines.FindAllString(s.yaml(), -1)
-		s.must(os.WriteFile(s.Ring.Nodes[0].Config, []byte(lines.ReplaceAllString(s.yaml(), "")), 0o640))
-		s.awaitDoctor("auth_read_consistency_level must be LOCAL_ONE, ssl_storage_port must be")
-
-		s.succeeds("protection repair shop")
-		if got := lines.FindAllString(s.yaml(), -1); !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
-			t.Errorf("the repaired lines: got %q, want %q", got, want)
-		}
-		s.awaitOutput("protection prove shop")
-	})
+	t.Run("every stage is a protection", func(t *testing.T) { system{s.System, t, s.ctx}.losesAndRepairsExtras() })
 
 	t.Run("an administrator has her own login", func(t *testing.T) {
 		s := system{s.System, t, s.ctx}
@@ -185,26 +171,42 @@ func TestOnlyChosenLoginsGetInAndEachToItsKeyspaces(t *testing.T) {
 		s.may(s.Login(s.clientTLS(), "orders", passwords["orders"]), readSalaries)
 	})
 
-	t.Run("CSM's superuser gets a new password, and can be given up", func(t *testing.T) {
-		s := system{s.System, t, s.ctx}
-		saved, err := s.SavedPasswords()
-		s.must(err)
-		admin := s.Login(s.clientTLS(), "admin", saved["admin"])
+	t.Run("CSM's superuser gets a new password, and can be given up", func(t *testing.T) { system{s.System, t, s.ctx}.renewsAndDropsOwnSuperuser() })
+}
 
-		statements, err := s.Command(s.ctx, "db", "connect", "--new-password").Output()
-		s.must(err)
-		if want := "ALTER ROLE 'csm_superuser'"; !strings.Contains(string(statements), want) {
-			t.Fatalf("got %s, want %q", statements, want)
-		}
-		s.may(admin, strings.Split(strings.TrimSuffix(string(statements), ";\n"), ";\n")...)
-		s.awaitOutput("db check -o json", `"hasSuperuser": true`)
+func (s system) losesAndRepairsExtras() {
+	s.awaitOutput("protection prove shop", "local-logins", "restore-port")
 
-		s.may(admin, `DROP ROLE IF EXISTS csm_superuser`)
-		s.awaitOutput("db check", "csm db accept csm_superuser")
-		if out := s.succeeds("db accept csm_superuser"); strings.Contains(out, "no superuser of its own") {
-			t.Errorf("got %s, want no advice on the superuser", out)
-		}
-	})
+	lines := regexp.MustCompile(`(?m)^(auth_read_consistency_level|ssl_storage_port):.*\n`)
+	want := lines.FindAllString(s.yaml(), -1)
+	s.must(os.WriteFile(s.Ring.Nodes[0].Config, []byte(lines.ReplaceAllString(s.yaml(), "")), 0o640))
+	s.awaitDoctor("auth_read_consistency_level must be LOCAL_ONE, ssl_storage_port must be")
+
+	s.succeeds("protection repair shop")
+	if got := lines.FindAllString(s.yaml(), -1); !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
+		s.t.Errorf("the repaired lines: got %q, want %q", got, want)
+	}
+	s.awaitOutput("protection prove shop")
+}
+
+func (s system) renewsAndDropsOwnSuperuser() {
+	saved, err := s.SavedPasswords()
+	s.must(err)
+	admin := s.Login(s.clientTLS(), "admin", saved["admin"])
+
+	statements, err := s.Command(s.ctx, "db", "connect", "--new-password").Output()
+	s.must(err)
+	if want := "ALTER ROLE 'csm_superuser'"; !strings.Contains(string(statements), want) {
+		s.t.Fatalf("got %s, want %q", statements, want)
+	}
+	s.may(admin, strings.Split(strings.TrimSuffix(string(statements), ";\n"), ";\n")...)
+	s.awaitOutput("db check -o json", `"hasSuperuser": true`)
+
+	s.may(admin, `DROP ROLE IF EXISTS csm_superuser`)
+	s.awaitOutput("db check", "csm db accept csm_superuser")
+	if out := s.succeeds("db accept csm_superuser"); strings.Contains(out, "no superuser of its own") {
+		s.t.Errorf("got %s, want no advice on the superuser", out)
+	}
 }
 
 func TestOneMoreRunNarrowsAClusterOfTheReleaseUnderLoad(t *testing.T) {
