@@ -20,6 +20,8 @@ type OtherPorts struct {
 	SecondCQL, RunningSecondCQL uint16
 	// LegacyInternode is ssl_storage_port, whether or not it is in use.
 	LegacyInternode uint16
+	// OmitsCQL is true if cassandra.yaml leaves native_transport_port to its default.
+	OmitsCQL bool
 	// Running are the options of the running JVM that open a port.
 	Running []listener.Option
 	// Next are the options that will give control without a login from the next start on.
@@ -36,6 +38,7 @@ type NextOption struct {
 func (r *reader) otherPorts(top *snakeyaml.Mapping) {
 	i, last := r.inst, r.o.Last
 	p := OtherPorts{LegacyInternode: parsePort(top.Text("ssl_storage_port", "7001")), Next: r.nextOptions()}
+	p.OmitsCQL = top.Text("native_transport_port", "") == ""
 	if second := parsePort(top.Text(secondCQLOption, "")); second != i.NativePort {
 		p.SecondCQL = second
 	}

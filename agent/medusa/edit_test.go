@@ -131,8 +131,8 @@ func TestTheFolderHoldsOnePrivateVersion(t *testing.T) {
 		t.Errorf("the folder's mode: got %o, want 700", got)
 	}
 
-	must(t, os.Remove(filepath.Join(string(folder), "current", "password")))
+	must(t, os.WriteFile(filepath.Join(string(folder), "current", "ca.crt"), []byte("damaged"), 0o600))
 	if got := folder.Held(); got != nil {
-		t.Errorf("without a password: got %x, want nil", got)
+		t.Errorf("with a damaged file: got %x, want nil", got)
 	}
 }

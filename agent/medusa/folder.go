@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/tls"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -20,6 +21,7 @@ const (
 	usernameFile = "username"
 	passwordFile = "password"
 
+	sumFile     = "checksum"
 	currentLink = "current"
 )
 
@@ -39,10 +41,9 @@ func (f Folder) current() string { return filepath.Join(string(f), currentLink) 
 
 // Held returns the SHA-256 of Medusa's certificate, or nil if a file is missing or damaged.
 func (f Folder) Held() []byte {
-	for _, name := range []string{anchorsFile, usernameFile, passwordFile} {
-		if _, err := os.Stat(filepath.Join(f.current(), name)); err != nil {
-			return nil
-		}
+	want, err := os.ReadFile(filepath.Join(f.current(), sumFile))
+	if err != nil || len(want) == 0 || sumOf(f.current()) != string(want) {
+		return nil
 	}
 
 	pair, err := tls.LoadX509KeyPair(filepath.Join(f.current(), certFile), filepath.Join(f.current(), keyFile))
@@ -51,6 +52,19 @@ func (f Folder) Held() []byte {
 	}
 	sum := sha256.Sum256(pair.Certificate[0])
 	return sum[:]
+}
+
+// sumOf returns a checksum of the files in a folder, or "" if one cannot be read.
+func sumOf(dir string) string {
+	sum := sha256.New()
+	for _, name := range []string{anchorsFile, certFile, keyFile, usernameFile, passwordFile} {
+		data, err := os.ReadFile(filepath.Join(dir, name))
+		if err != nil {
+			return ""
+		}
+		sum.Write(append(data, 0))
+	}
+	return hex.EncodeToString(sum.Sum(nil))
 }
 
 // Install replaces all files.
@@ -83,6 +97,10 @@ func (f Folder) switchTo(dir string, files Files) error {
 		if err := atomicfile.Replace(filepath.Join(dir, name), data, 0o600); err != nil {
 			return fmt.Errorf("write Medusa's file %s: %w", name, err)
 		}
+	}
+
+	if err := atomicfile.Replace(filepath.Join(dir, sumFile), []byte(sumOf(dir)), 0o600); err != nil {
+		return fmt.Errorf("write the checksum of Medusa's files: %w", err)
 	}
 
 	link := filepath.Join(dir, currentLink)

@@ -109,6 +109,8 @@ func whyNotEditable(text, storeFolder string) string {
 	isOurs := anchors == filepath.Join(FolderIn(storeFolder).current(), anchorsFile)
 
 	switch {
+	case strings.HasPrefix(text, "\ufeff"):
+		return "medusa.ini begins with a byte order mark, which Medusa cannot read"
 	case strings.Count(text, blockStart) != strings.Count(text, blockEnd):
 		return "medusa.ini has lost one of the comments around the agent's lines"
 	case optionsOf(withoutEdit(text))[keyAnchors] != "":

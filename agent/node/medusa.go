@@ -124,6 +124,11 @@ func (n *Node) medusaFacts(inst *cassandra.Instance) *agentv1.MedusaFacts {
 	f, obstacle := c.Facts(), n.whyNoMedusaEdit(c)
 	v, _ := medusaView(c, inst)
 	f.AgentServes, f.KeepsLogin = obstacle == "" && !problem.isUnwritable, v.KeepsLogin()
+	if inst.OtherPorts.OmitsCQL { // no files help then (CassandraConfigReader.native_port in Medusa 0.31)
+		f.HasBundle, f.HasTls = false, false
+		obstacle = fmt.Sprintf("with TLS, Medusa dials port 9142; add `native_transport_port: %d` to cassandra.yaml, without a restart", inst.NativePort)
+	}
+
 	f.Problem = clip.Bytes(cmp.Or(obstacle, problem.text), maxMedusaProblem)
 	return f
 }
@@ -194,8 +199,8 @@ func (k *medusaKeeper) changeableInstance() *cassandra.Instance {
 func (k *medusaKeeper) edit(ctx context.Context, v medusa.View) {
 	// With lost files, the lines stay: the port may require TLS, and new files are due.
 	have, want := v.Config.Lines, v.Lines(v.Config.Lines.TLS || k.folder.Held() != nil)
-	if _, err := os.Stat(k.o.Instance.JMXLoginFile()); err != nil { // nodetool fails without it
-		want.JMX = false
+	if _, err := os.Stat(k.o.Instance.JMXLoginFile()); err != nil { // nodetool fails without it, but the agent writes a lost one again
+		want.JMX = have.JMX && v.Running.JVM.JMXLogin
 	}
 
 	isDone := have == want && k.isChecked && k.editErr == nil
@@ -221,7 +226,8 @@ func (k *medusaKeeper) edit(ctx context.Context, v medusa.View) {
 }
 
 func (k *medusaKeeper) renew(ctx context.Context, v medusa.View, inst *cassandra.Instance) {
-	if k.o.Clock.Now().Before(k.askAt) {
+	areFilesLost := v.Config.Lines.TLS && k.askErr == nil && k.folder.Held() == nil
+	if k.o.Clock.Now().Before(k.askAt) && !(areFilesLost && k.o.Clock.Since(k.received) > medusaRetry) {
 		return
 	}
 

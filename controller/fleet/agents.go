@@ -179,7 +179,7 @@ func applySetAgentState(a *state.Apply, c *clusterv1.SetAgentState) (*clusterv1.
 	}
 	if n.Incarnation == 0 {
 		return nil, fault.New(fault.NotFound, "no-agent", "no agent has joined for %s", resource.Short(c.Node)).
-			Do("revoke its join token; if the node will not come, run `csm node delete %s`", resource.Short(c.Node))
+			Do("revoke its join token; if the node will not come, run `csm node delete %s --reason ...`", resource.Short(c.Node))
 	}
 	if n.Agent.State == record.Revoked && c.State != record.Revoked {
 		return nil, fault.New(fault.Refused, "agent-revoked", "the agent of %s is revoked: that is final", resource.Short(c.Node)).

@@ -48,7 +48,7 @@ func (d *draft) foundApplications() (withFiles, byAgents []string) {
 		return nil, nil
 	case needsFile && d.writesNewRoles():
 		return []string{medusa}, nil
-	case !needsFile && (d.writesNewRoles() || d.canAddRole()):
+	case !needsFile && (len(d.roleStages()) > 0 || d.canAddRole()): // a Medusa with a role of that name would keep its login
 		return nil, []string{medusa}
 	}
 	return nil, nil

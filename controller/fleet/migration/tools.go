@@ -24,14 +24,16 @@ func (d *draft) adviseOnTools(a *advice) {
 	if d.hasMedusa() && d.lacksRestorePort() {
 		a.warn("Medusa's restore by sstableloader fails with TLS; %s", cmp.Or(d.whyNoRestorePort(), "`--add restore-port` keeps it working"))
 	}
+	if d.agentsServeMedusa() {
+		a.note("Medusa " + d.locateTool(medusa) + ". The agents give it a certificate and a login, and edit medusa.ini")
+	}
 	if d.needsOfUnknownClients() == "" {
 		return
 	}
 
 	for _, tool := range knownTools {
-		if where := d.locateTool(tool.name); tool.name == medusa && d.agentsServeMedusa() {
-			a.note("Medusa " + where + ". The agents give it a certificate and a login, and edit medusa.ini")
-		} else if where != "" {
+		isServed := tool.name == medusa && d.agentsServeMedusa()
+		if where := d.locateTool(tool.name); where != "" && !isServed {
 			a.warn("%s %s. Its %s stop unless it uses the file that `--app %s` writes", tool.title, where, tool.stops, tool.name)
 		}
 	}

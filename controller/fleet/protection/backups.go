@@ -22,15 +22,20 @@ func (n Node) lockedOutBackups(required []string) []health.Condition {
 	lacksTLS := slices.Contains(required, tlschange.ClientTLS) && !medusa.HasTls
 	lacksJMXLogin := slices.Contains(required, tlschange.JMXLogin) && !medusa.HasJmxLogin
 
+	cause := ""
+	if medusa.Problem != "" {
+		cause = " (" + medusa.Problem + ")"
+	}
+
 	switch id := n.clusterID(); {
 	case medusa.AgentServes && (lacksTLS || lacksJMXLogin):
 		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s makes no backups until its agent has set it up: %s", n.id(),
-			cmp.Or(medusa.Problem, "that takes a minute")).Fix("if this lasts, run {}, which creates Medusa's role", "csm cluster secure "+id)}
+			cmp.Or(medusa.Problem, "that takes a minute")).Fix("if the cluster lacks the role medusa, run {}", "csm cluster secure "+id)}
 	case lacksTLS:
-		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s has no TLS settings, so its backups fail", n.id()).
+		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s has no TLS settings, so its backups fail%s", n.id(), cause).
 			Fix("run {}"+edit, "csm cluster secure "+id+" --app medusa")}
 	case lacksJMXLogin:
-		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s has no login to JMX, so its backups are empty", n.id()).
+		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s has no login to JMX, so its backups are empty%s", n.id(), cause).
 			Fix("run {}"+edit, "csm bundle renew "+id+"-medusa --jmx")}
 	}
 	return nil

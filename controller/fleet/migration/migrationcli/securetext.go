@@ -150,7 +150,8 @@ func (x *securing) details(p api.MigrationPlan) *lines {
 	if len(created) > 0 {
 		out.add("New roles: %s. Their passwords go into %s.", strings.Join(created, ", "), x.file)
 	}
-	if len(x.apps) > 0 && (writesRoles(p.Secure.Stages) || len(p.Secure.Roles) > 0) {
+	getsFile := func(role string) bool { return role != medusa || x.files.forMedusa }
+	if slices.ContainsFunc(x.apps, getsFile) && (writesRoles(p.Secure.Stages) || len(p.Secure.Roles) > 0) {
 		out.add("Each application gets one file with its CA, certificate and login, %s.",
 			filepath.Join(filepath.Dir(x.file), resource.Last(x.cluster)+"-APP.zip"))
 	}
