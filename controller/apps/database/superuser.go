@@ -41,7 +41,7 @@ const NoSuperuser = "no-own-superuser"
 // A Task is a purpose for which CSM logs in as its own superuser. There is no other way to that login.
 type Task string
 
-// The tasks. docs/guides/database-roles.md lists the permission that each one needs.
+// The tasks. README.md lists the permission that each one needs.
 const (
 	TaskSecure        Task = "secure"
 	TaskSetLogins     Task = "set-logins"
