@@ -118,7 +118,7 @@ func (hooks Hooks) disable(a *state.Apply, u User, by string) error {
 }
 
 func (hooks Hooks) enable(a *state.Apply, u User) error {
-	if u.DisabledBy != "" { // a user who was disabled before state.Release13 still has keys
+	if u.DisabledBy != "" { // before state.Release13, disabling kept the keys
 		if err := hooks.endKeys(a, u); err != nil {
 			return err
 		}

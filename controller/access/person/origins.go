@@ -15,7 +15,7 @@ import (
 
 // Some credentials only hand on their maker's access, so they end with that person: join tokens, login links, and the API keys
 // that were made with an API key. The origins of such a credential are the accounts whose own login or key stands behind it.
-// Unlike the makers, they leave out the person who has set up a service user.
+// What a service user hands on does not end with that user's creator.
 
 // schemaOrigins numbers the table. Rows are written from state.Release13 on.
 const schemaOrigins = state.Release13 - 2

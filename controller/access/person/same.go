@@ -30,35 +30,31 @@ func KnownSame(ctx context.Context, store state.Viewer, a, b string) (bool, erro
 
 // Accounts returns a subject, followed by all others that count as the same person. Some of them may not exist.
 func Accounts(ctx context.Context, q state.Querier, subject string) ([]string, error) {
-	all := []string{subject}
-	for i := 0; i < len(all); i++ {
-		linked, err := Links(ctx, q, all[i])
+	return follow(subject, func(account string) ([]string, error) {
+		linked, err := Links(ctx, q, account)
 		if err != nil {
 			return nil, err
 		}
-		matching, err := matchingUsers(ctx, q, all[i])
-		if err != nil {
-			return nil, err
-		}
-		for _, other := range slices.Concat(linked, matching, []string{namesake(all[i])}) {
-			if !slices.Contains(all, other) {
-				all = append(all, other)
-			}
-		}
-	}
-	return all, nil
+		matching, err := matchingUsers(ctx, q, account)
+		return append(linked, matching...), err
+	})
 }
 
 // Own returns a subject, followed by the accounts that end with it: its namesake, and those that an administrator has linked. It leaves
 // out a mere match of name and e-mail address, which another source could claim. Some of the accounts may not exist.
 func Own(ctx context.Context, q state.Querier, subject string) ([]string, error) {
+	return follow(subject, func(account string) ([]string, error) { return Links(ctx, q, account) })
+}
+
+// follow returns a subject, and each account that a chain of namesakes and related accounts leads to.
+func follow(subject string, related func(account string) ([]string, error)) ([]string, error) {
 	all := []string{subject}
 	for i := 0; i < len(all); i++ {
-		linked, err := Links(ctx, q, all[i])
+		others, err := related(all[i])
 		if err != nil {
 			return nil, err
 		}
-		for _, other := range append(linked, namesake(all[i])) {
+		for _, other := range append(others, namesake(all[i])) {
 			if !slices.Contains(all, other) {
 				all = append(all, other)
 			}
