@@ -225,9 +225,21 @@ func (k *medusaKeeper) edit(ctx context.Context, v medusa.View) {
 	}
 }
 
+// shouldAsk is also true before the next poll if the files that medusa.ini names are lost, because backups fail until then.
+func (k *medusaKeeper) shouldAsk(v medusa.View) bool {
+	switch {
+	case !k.o.Clock.Now().Before(k.askAt):
+		return true
+	case k.askErr != nil: // the backoff holds
+		return false
+	case k.o.Clock.Since(k.received) <= medusaRetry:
+		return false
+	}
+	return v.Config.Lines.TLS && k.folder.Held() == nil
+}
+
 func (k *medusaKeeper) renew(ctx context.Context, v medusa.View, inst *cassandra.Instance) {
-	areFilesLost := v.Config.Lines.TLS && k.askErr == nil && k.folder.Held() == nil
-	if k.o.Clock.Now().Before(k.askAt) && !(areFilesLost && k.o.Clock.Since(k.received) > medusaRetry) {
+	if !k.shouldAsk(v) {
 		return
 	}
 
