@@ -60,7 +60,7 @@ func (s *Service) Conditions(ctx context.Context) (out []health.Condition, err e
 
 var (
 	accessNotEnded = health.Define(health.Kind{Type: "access-not-ended", Scope: health.Cluster,
-		Severity: health.Error, Check: health.CheckControllers, NeedsCassandra: true,
+		Severity: health.Error, Check: health.CheckControllers, NeedsCassandra: true, Exposes: true,
 		Doc: "A database role should have ended, but may still work."})
 	databaseUnreachable = health.Define(health.Kind{Type: "database-unreachable", Scope: health.Cluster,
 		Severity: health.Warning, Check: health.CheckControllers, NeedsCassandra: true, During: health.Interruption,

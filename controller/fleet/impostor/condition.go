@@ -9,7 +9,7 @@ import (
 )
 
 var nodeNameIssued = health.Define(health.Kind{Type: "node-name-issued", Scope: health.Cluster, Severity: health.Info,
-	Worst: health.Warning, Advice: true, Check: health.CheckSafety,
+	Worst: health.Warning, Advice: true, Exposes: true, Check: health.CheckSafety,
 	Doc: "A valid certificate of an application or an ACME account has a node's name. It is a warning if a server can use it."})
 
 const (
@@ -18,11 +18,6 @@ const (
 	// shortFingerprint is a length in hex digits that stays unique among millions of certificates.
 	shortFingerprint = 16
 )
-
-// CanPose reports whether a condition says that a certificate could pose as a node of the cluster to its clients.
-func CanPose(c health.Condition, cluster string) bool {
-	return c.Is(nodeNameIssued) && c.Resource == cluster && c.Severity != health.Info
-}
 
 // describe lists those that can serve first. isPartial means that there may be others.
 func describe(cluster string, all []impostor, isPartial bool) health.Condition {

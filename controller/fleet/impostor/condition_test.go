@@ -20,7 +20,7 @@ func TestACutListSaysSoAndStartsWithAServersCertificate(t *testing.T) {
 			t.Errorf("message: got %q, want %q in it", c.Message, want)
 		}
 	}
-	if !CanPose(c, prod) {
+	if !c.Exposes(prod) {
 		t.Errorf("got the severity %s, want it to count against the cluster", c.Severity)
 	}
 	if strings.Contains(c.Remedy, "--allow-node-names") {
@@ -30,7 +30,7 @@ func TestACutListSaysSoAndStartsWithAServersCertificate(t *testing.T) {
 
 func TestAClientsCertificateDoesNotCountAgainstTheCluster(t *testing.T) {
 	c := describe(prod, []impostor{{fingerprint: strings.Repeat("a", 64), host: "n1", application: "orders"}}, false)
-	if CanPose(c, prod) {
+	if c.Exposes(prod) {
 		t.Errorf("got the severity %s, want info", c.Severity)
 	}
 }

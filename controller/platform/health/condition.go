@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -39,6 +40,11 @@ func (c Condition) Kind() *Kind { return KindOf(c.Type) }
 
 // Is reports whether the condition is of a kind.
 func (c Condition) Is(k *Kind) bool { return c.Type == k.Type }
+
+// Exposes reports whether the condition keeps a cluster from being secured. See Kind.Exposes.
+func (c Condition) Exposes(cluster string) bool {
+	return c.Kind().Exposes && c.Severity != Info && strings.HasPrefix(c.Resource+"/", cluster+"/")
+}
 
 // As sets the severity, up to the worst that the kind declares.
 func (c Condition) As(severity string) Condition {

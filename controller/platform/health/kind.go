@@ -25,6 +25,9 @@ type Kind struct {
 
 	// Advice means that CSM itself works. At no severity does it change the exit code of `csm status`.
 	Advice bool
+	// Exposes means that a condition above Info names a credential that still opens a cluster, and should not. Its resource is
+	// the cluster or a part of it. The verdict on that cluster is then "at risk", and quotes the message.
+	Exposes bool
 	// WaitsFor is set if work waits until a person acts. It is the permission that this person needs.
 	WaitsFor string
 	// Causes holds the kinds that follow from this one on the same resource. See Fold.

@@ -295,7 +295,7 @@ scenario('shop: a certificate with the node’s address puts the cluster at risk
   await submit(page, 'Edit', { 'Names of': 'refused' })
 
   await visit(page, `/${tenant}/clusters/shop`)
-  await see(verdict, 'could pose as a node')
+  await see(verdict, 'the name of a node')
   await look(page, 'impostor')
   await visit(page, `/${tenant}/applications/sidecar`)
   await submit(page, 'Edit', { 'Names of': 'allowed' })

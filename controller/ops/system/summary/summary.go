@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/internal/safety"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -66,12 +67,25 @@ type Facts struct {
 	HasDefaultPassword bool
 	// Declared has the ports that an operator has accepted.
 	Declared protection.Declared
-	// Impostor is the condition that a certificate could pose as one of its nodes, or nil.
-	Impostor *health.Condition
+	// Exposures name the credentials that still open the cluster, and should not.
+	Exposures []health.Condition
 }
 
-// Impersonation is the weakness of a cluster whose Facts have an Impostor.
-var Impersonation = &safety.Rule{Severity: safety.High, Problem: "A certificate of an application or an ACME account could pose as a node"}
+// maxExposure bounds the characters that a verdict quotes from one condition.
+const maxExposure = 240
+
+// describeExposures returns the weakness that a cluster has by its Exposures, or nil.
+func (f Facts) describeExposures() *safety.Rule {
+	if len(f.Exposures) == 0 {
+		return nil
+	}
+
+	var problems []string
+	for _, c := range f.Exposures {
+		problems = append(problems, clip.Ellipsis(c.Message, maxExposure))
+	}
+	return &safety.Rule{Severity: safety.High, Problem: strings.Join(problems[:min(len(problems), 3)], "; and ")}
+}
 
 // Safety returns the verdict and the rule that decides it. The verdict is nil if CSM watches no node of the cluster.
 func (f Facts) Safety() (*safety.Verdict, *safety.Rule) {
@@ -93,9 +107,7 @@ func (f Facts) Safety() (*safety.Verdict, *safety.Rule) {
 	if f.HasDefaultPassword && !f.Declared.Requires(tlschange.NoDefaultPassword) {
 		c.Failed = []string{safety.DefaultPassword}
 	}
-	if f.Impostor != nil {
-		c.Other = Impersonation
-	}
+	c.Other = f.describeExposures()
 
 	verdict, worst := c.Judge()
 	return &verdict, worst

@@ -88,7 +88,7 @@ func TestVerdict(t *testing.T) {
 		"a rotation of an open cluster": {func(f *Facts) {
 			f.Work, f.HasDefaultPassword, f.Nodes[0].Safety = []ClusterWork{{Activity: Rotating}}, true, safety.Node{}
 		}, "open", "bad"},
-		"an impostor":          {func(f *Facts) { f.Impostor = &health.Condition{} }, "at-risk", "warn"},
+		"an open access":       {func(f *Facts) { f.Exposures = []health.Condition{{Message: "db3 is still a peer"}} }, "at-risk", "warn"},
 		"a warning":            {report("held", doctor.Warning), "attention", "warn"},
 		"the default password": {func(f *Facts) { f.HasDefaultPassword, f.Nodes[0].Safety = true, safety.Node{} }, "open", "bad"},
 	} {

@@ -100,7 +100,7 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Di
 		if clusters, err = s.clusterFacts(ctx, in, reach, current, status.steps); err != nil {
 			return nil, err
 		}
-		addImpostors(clusters, diagnosed)
+		addExposures(clusters, slices.Concat(status.Conditions, diagnosed))
 	}
 	if !in.SkipNodes {
 		diagnosed = slices.Concat(diagnosed, safetyConditions(clusters), workConditions(clusters, diagnosed))

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/impostor"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
@@ -70,11 +69,14 @@ func (s *api) clusterFacts(ctx context.Context, in *diagnosisRequest, reach rest
 	return all, nil
 }
 
-// addImpostors gives each cluster its condition among the diagnosed ones.
-func addImpostors(clusters []summary.Facts, diagnosed []health.Condition) {
+// addExposures gives each cluster the conditions that name a credential which should not work.
+func addExposures(clusters []summary.Facts, conditions []health.Condition) {
+	conditions = slices.DeleteFunc(conditions, func(c health.Condition) bool { return !c.Kind().Exposes })
 	for i, f := range clusters {
-		if at := slices.IndexFunc(diagnosed, func(c health.Condition) bool { return impostor.CanPose(c, f.Cluster.Name) }); at >= 0 {
-			clusters[i].Impostor = &diagnosed[at]
+		for _, c := range conditions {
+			if c.Exposes(f.Cluster.Name) {
+				clusters[i].Exposures = append(clusters[i].Exposures, c)
+			}
 		}
 	}
 }
@@ -93,8 +95,8 @@ func safetyConditions(clusters []summary.Facts) (out []health.Condition) {
 			ofNodes = append(ofNodes, n.Conditions...)
 		}
 		for _, c := range doctor.JudgeSafety(f.Cluster.Name, *verdict, worst, ofNodes) {
-			if worst == summary.Impersonation {
-				c.CausedBy, c.Remedy, c.Command = f.Impostor.Type, f.Impostor.Remedy, f.Impostor.Command
+			if len(verdict.Failed) == 0 && len(f.Exposures) > 0 {
+				c.CausedBy, c.Remedy, c.Command = f.Exposures[0].Type, f.Exposures[0].Remedy, f.Exposures[0].Command
 			}
 			if f.IsBeingSecured() {
 				c = doctor.WhileSecuring(c)
