@@ -101,6 +101,14 @@ func (n Node) result(rule int) Result {
 	return n.results[rule]
 }
 
+// ResultOf returns the result of the rule with an ID.
+func (n Node) ResultOf(id string) Result {
+	return n.result(slices.IndexFunc(Rules, func(r *Rule) bool { return r.ID == id }))
+}
+
+// LetsAnyoneIn is as in Facts.
+func (n Node) LetsAnyoneIn() bool { return n.letsAnyoneIn }
+
 // Cluster is what is known about the members of a ring.
 type Cluster struct {
 	Name  string

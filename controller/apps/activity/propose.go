@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
@@ -50,6 +51,9 @@ func Propose(ctx context.Context, db *database.Service, cluster string, u Databa
 
 // proposal attributes uses to the roles that may have granted them.
 type proposal struct {
+	// memberships also has the logins of bundles that have ended since.
+	memberships rights.Roles
+
 	ring     *roles.Ring
 	recorded map[string]database.Role
 	uses     map[string][]PermissionUse
@@ -63,18 +67,20 @@ func (p *proposal) note(format string, args ...any) {
 // narrowFile changes an exported file. Of the roles that stay as they are, it keeps only those that are declared already.
 func narrowFile(file *roles.File, ring *roles.Ring, recorded []database.Role, uses []PermissionUse) (notes []string) {
 	p := &proposal{ring: ring, recorded: map[string]database.Role{}, uses: map[string][]PermissionUse{}}
+	p.memberships.ByName = maps.Clone(ring.Roles)
 	for _, r := range recorded {
 		p.recorded[r.Name] = r
+		p.memberships.ByName[r.Name] = rights.Role{MemberOf: slices.Concat(ring.Roles[r.Name].MemberOf, r.MemberOf)}
 	}
 	for _, u := range uses {
-		for _, needed := range withViews(u, ring.Views) {
-			p.add(needed)
+		for _, n := range rights.Needs(ring.Views, u.Keyspace, rights.Need{Table: u.Table, Permission: u.Permission}) {
+			p.add(PermissionUse{u.Role, u.Keyspace, n.Table, n.Permission})
 		}
 	}
 	unseen := map[string]string{} // a role, and a login that depends on it
 	for _, name := range slices.Sorted(maps.Keys(ring.Roles)) {
 		if ring.Roles[name].Login && p.uses[name] == nil && p.recorded[name].Source != database.FromBundle {
-			for _, role := range p.inherited(name) {
+			for _, role := range p.memberships.Inherited(name) {
 				unseen[role] = name
 			}
 		}
@@ -98,22 +104,6 @@ func narrowFile(file *roles.File, ring *roles.Ring, recorded []database.Role, us
 	return slices.Compact(slices.Sorted(slices.Values(p.notes)))
 }
 
-// withViews returns what Cassandra checks for a use. A read of a view needs SELECT on its table. A write to that table also needs
-// SELECT on it, and MODIFY on each view (authorize of SelectStatement and ModificationStatement).
-func withViews(u PermissionUse, views []roles.View) []PermissionUse {
-	needed := []PermissionUse{u}
-	for _, v := range views {
-		switch {
-		case v.Keyspace != u.Keyspace:
-		case v.Name == u.Table:
-			needed[0].Table = v.Table
-		case v.Table == u.Table && u.Permission == "MODIFY":
-			needed = append(needed, PermissionUse{u.Role, u.Keyspace, v.Table, "SELECT"}, PermissionUse{u.Role, u.Keyspace, v.Name, "MODIFY"})
-		}
-	}
-	return needed
-}
-
 func (p *proposal) add(u PermissionUse) {
 	if isSystem(u.Keyspace) || u.Keyspace != "*" && !p.ring.Resources[roles.DataResource(u.Keyspace, "")] {
 		return
@@ -122,22 +112,9 @@ func (p *proposal) add(u PermissionUse) {
 		p.note("%q has used a dropped table or view of %q, which counts as the whole keyspace", u.Role, u.Keyspace)
 		u.Table = ""
 	}
-	for _, role := range p.inherited(u.Role) {
+	for _, role := range p.memberships.Inherited(u.Role) {
 		p.uses[role] = append(p.uses[role], u)
 	}
-}
-
-// inherited returns a role and those above it. The records know the logins of bundles that have ended since.
-func (p *proposal) inherited(role string) []string {
-	all := []string{role}
-	for i := 0; i < len(all); i++ {
-		for _, parent := range slices.Concat(p.ring.Roles[all[i]].MemberOf, p.recorded[all[i]].MemberOf) {
-			if !slices.Contains(all, parent) {
-				all = append(all, parent)
-			}
-		}
-	}
-	return all
 }
 
 func (p *proposal) narrowRole(spec *roles.Spec, unseenMember string) bool {

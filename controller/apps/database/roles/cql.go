@@ -3,17 +3,18 @@ package roles
 import (
 	"slices"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 )
 
 const (
 	wildcard       = "*"
 	allPermissions = "ALL"
 
-	// The roots of Cassandra's resource names, as in system_auth.role_permissions.
-	dataRoot      = "data"
-	rolesRoot     = "roles"
-	functionsRoot = "functions"
-	mbeanRoot     = "mbean"
+	dataRoot      = rights.AllKeyspaces
+	rolesRoot     = rights.AllRoles
+	functionsRoot = rights.AllFunctions
+	mbeanRoot     = rights.AllMBeans
 )
 
 // Quote returns text as a CQL string. Cassandra takes no bind markers for role names and identities.
@@ -25,21 +26,6 @@ func DataResource(keyspace, table string) string {
 }
 
 func roleResource(role string) string { return rolesRoot + "/" + role }
-
-// lineage returns a resource and those whose permissions also apply to it.
-func lineage(resource string) []string {
-	root, rest, below := strings.Cut(resource, "/")
-	keyspace, _, isTable := strings.Cut(rest, "/")
-	switch {
-	case !below:
-		return []string{resource}
-	case root == dataRoot && isTable:
-		return slices.Compact([]string{resource, DataResource(keyspace, wildcard), DataResource(keyspace, ""), root})
-	case root == functionsRoot && isTable:
-		return []string{resource, root + "/" + keyspace, root}
-	}
-	return []string{resource, root}
-}
 
 func isData(resource string) bool {
 	return resource == dataRoot || strings.HasPrefix(resource, dataRoot+"/")
@@ -64,8 +50,19 @@ func applicable(resource string, masking bool) []string {
 	return all
 }
 
-// resourceCQL returns a resource as GRANT names it. Unknown kinds keep their internal names.
-func resourceCQL(resource string) string {
+// Applicable returns the permissions that a resource of any kind can have.
+func Applicable(resource string, masking bool) []string {
+	switch root, name, _ := strings.Cut(resource, "/"); {
+	case root != rolesRoot:
+		return applicable(resource, masking)
+	case name == "":
+		return []string{"ALTER", "AUTHORIZE", "CREATE", "DESCRIBE", "DROP"}
+	}
+	return []string{"ALTER", "AUTHORIZE", "DROP"}
+}
+
+// ResourceCQL returns a resource as GRANT names it. Unknown kinds keep their internal names.
+func ResourceCQL(resource string) string {
 	quoted := func(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 	root, rest, below := strings.Cut(resource, "/")
 	keyspace, table, isTable := strings.Cut(rest, "/")
@@ -98,7 +95,7 @@ func resourceCQL(resource string) string {
 }
 
 func permissionsOn(permissions []string, resource string) string {
-	return strings.Join(permissions, ", ") + " ON " + resourceCQL(resource)
+	return strings.Join(permissions, ", ") + " ON " + ResourceCQL(resource)
 }
 
 func grantCQL(permissions []string, resource, role string) string {

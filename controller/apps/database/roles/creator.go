@@ -3,6 +3,8 @@ package roles
 import (
 	"maps"
 	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 )
 
 // revokeFromCreators takes a creator's permissions from CSM's other logins, if the plan ends the CREATE that they inherit.
@@ -16,7 +18,7 @@ func (p *planner) revokeFromCreators(declared map[string]map[string][]string) {
 		if declared[login] != nil || !p.Roles[login].Login || !p.before.Owns(login) {
 			continue
 		}
-		parents := p.before.inherited(login)
+		parents := p.before.Rights().Inherited(login)
 		at := slices.IndexFunc(p.Statements, func(s RoleStatement) bool { return takesCreate(s) && slices.Contains(parents, s.Role) })
 
 		for _, resource := range slices.Sorted(maps.Keys(p.Permissions[login])) { // a keyspace before its tables
@@ -91,12 +93,12 @@ func (p Plan) keptAsCreator(login string) (kept []string) {
 	if !p.after.Roles[login].Login {
 		return nil
 	}
-	before := p.before.held(login)
-	loses := func(level string) bool { return len(p.after.lacks(login, before[level], level)) > 0 }
+	before := p.before.Rights().Held(login)
+	loses := func(level string) bool { return len(p.after.Rights().Lacks(login, before[level], level)) > 0 }
 
-	for _, role := range p.after.inherited(login) {
+	for _, role := range p.after.Rights().Inherited(login) {
 		for resource, left := range p.after.Permissions[role] {
-			if len(left) > 0 && p.before.createdItself(role, resource) && slices.ContainsFunc(lineage(resource), loses) {
+			if len(left) > 0 && p.before.createdItself(role, resource) && slices.ContainsFunc(rights.Lineage(resource), loses) {
 				kept = append(kept, permissionsOn(sorted(left), resource))
 			}
 		}

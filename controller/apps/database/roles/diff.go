@@ -126,7 +126,7 @@ func (p *planner) need(role, why, cql string) {
 
 // permitted reports whether the controllers hold the permissions that a statement about role needs.
 func (p *planner) permitted(role string, permissions []string, resource string) bool {
-	missing := p.lacks(p.Manager, sorted(permissions), resource)
+	missing := p.Rights().Lacks(p.Manager, sorted(permissions), resource)
 	if len(missing) > 0 {
 		p.refused[role] = true
 		p.need(role, "CSM lacks a permission", grantCQL(missing, resource, p.Manager))
@@ -149,7 +149,7 @@ func (p *planner) drop(name string) {
 		p.dropIdentities(name, nil, Takes)
 		return
 	}
-	held := p.before.held(name)
+	held := p.before.Rights().Held(name)
 	// DROP ROLE leaves the role's own memberships in system_auth.role_members, which would grow with every bundle.
 	for _, parent := range p.Roles[name].MemberOf {
 		if _, exists := p.Roles[parent]; exists && p.managerMayPass(nil, roleResource(parent)) {

@@ -22,7 +22,7 @@ type DataGrant struct {
 func (g DataGrant) Extended() bool { return g.Table == wildcard || g.Function != "" || g.MBean != "" }
 
 // On returns what a grant is on, as GRANT names it.
-func (g DataGrant) On() string { return resourceCQL(g.resource()) }
+func (g DataGrant) On() string { return ResourceCQL(g.resource()) }
 
 func (g DataGrant) resource() string {
 	switch {

@@ -83,7 +83,7 @@ func (r *Ring) Handovers(login, application string, siblings []string) (out []Ha
 			held = r.passable(held, resource)
 		}
 		for _, heir := range heirs {
-			if len(r.lacks(heir, whole, resource)) > 0 {
+			if len(r.Rights().Lacks(heir, whole, resource)) > 0 {
 				out = append(out, Handover{grantCQL(held, resource, heir), possible, possible && !r.managerMayPass(held, resource)})
 			}
 		}

@@ -31,7 +31,7 @@ type LimitTable struct {
 
 // MayRead reports whether the controllers may read a table of system_auth.
 func (r *Ring) MayRead(table string) bool {
-	return len(r.lacks(r.Manager, []string{"SELECT"}, DataResource("system_auth", table))) == 0
+	return len(r.Rights().Lacks(r.Manager, []string{"SELECT"}, DataResource("system_auth", table))) == 0
 }
 
 type limitKind struct {

@@ -3,6 +3,8 @@ package roles
 import (
 	"maps"
 	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 )
 
 // Loss is what a plan takes from one login, whether CSM owns that login or not.
@@ -34,9 +36,9 @@ func (p Plan) lostBy(login string, identities []string) (what []string) {
 	if !p.after.Roles[login].Login {
 		return []string{"all access"}
 	}
-	held := p.before.held(login)
+	held := p.before.Rights().Held(login)
 	for _, resource := range slices.Sorted(maps.Keys(held)) {
-		if lost := p.after.lacks(login, held[resource], resource); len(lost) > 0 {
+		if lost := p.after.Rights().Lacks(login, held[resource], resource); len(lost) > 0 {
 			what = append(what, permissionsOn(lost, resource))
 		}
 	}
@@ -45,7 +47,7 @@ func (p Plan) lostBy(login string, identities []string) (what []string) {
 			what = append(what, "the identity "+id)
 		}
 	}
-	for _, role := range p.after.inherited(login) {
+	for _, role := range p.after.Rights().Inherited(login) {
 		for _, gap := range p.gaps[role] {
 			what = append(what, gap+" for a moment, because CSM may not grant it meanwhile")
 		}
@@ -61,13 +63,13 @@ func (p *planner) markReplaced() {
 	logins := map[string][]string{}
 	for name, actual := range p.Roles {
 		if actual.Login {
-			for _, role := range p.before.inherited(name) {
+			for _, role := range p.before.Rights().Inherited(name) {
 				logins[role] = append(logins[role], name)
 			}
 		}
 	}
 	for i, s := range p.Statements {
-		if len(s.takes) > 0 && slices.ContainsFunc(logins[s.Role], func(login string) bool { return overlap(s.takes, p.held(login)) }) {
+		if len(s.takes) > 0 && slices.ContainsFunc(logins[s.Role], func(login string) bool { return overlap(s.takes, p.Rights().Held(login)) }) {
 			p.Statements[i].Effect = Replaces
 		}
 	}
@@ -77,7 +79,7 @@ func (p *planner) markReplaced() {
 func overlap(a, b map[string][]string) bool {
 	within := func(narrow, wide map[string][]string) bool {
 		for resource, permissions := range narrow {
-			for _, level := range lineage(resource) {
+			for _, level := range rights.Lineage(resource) {
 				if len(without(permissions, wide[level])) < len(permissions) {
 					return true
 				}

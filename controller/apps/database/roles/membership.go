@@ -20,7 +20,7 @@ func (p *planner) mayPassOn(role, parent string) bool {
 func (p *planner) grantRoles(role string, parents []string, last bool) (deferred []string) {
 	for _, parent := range parents {
 		_, exists := p.Roles[parent]
-		switch above := p.inherited(parent); {
+		switch above := p.Rights().Inherited(parent); {
 		case !exists || p.dropped[parent]:
 			p.problem(role, "the role %q does not exist", parent)
 		case p.IsSuperuser(parent) || slices.Contains(above, p.Manager):
@@ -28,7 +28,7 @@ func (p *planner) grantRoles(role string, parents []string, last bool) (deferred
 		case slices.Contains(p.Roles[role].MemberOf, parent):
 		case slices.Contains(above, role) && last:
 			p.problem(role, "membership in %q would make the role a member of itself", parent)
-		case slices.Contains(above, role) || slices.Contains(p.inherited(role), parent):
+		case slices.Contains(above, role) || slices.Contains(p.Rights().Inherited(role), parent):
 			deferred = append(deferred, parent)
 		case p.mayPassOn(role, parent):
 			p.send(role, "GRANT "+Quote(parent)+" TO "+Quote(role))
@@ -41,7 +41,7 @@ func (p *planner) grantRoles(role string, parents []string, last bool) (deferred
 func (p *planner) revokeRoles(r Role) {
 	for _, parent := range without(p.Roles[r.Name].MemberOf, r.MemberOf) {
 		if p.mayPassOn(r.Name, parent) {
-			p.take(r.Name, "REVOKE "+Quote(parent)+" FROM "+Quote(r.Name), p.before.held(parent))
+			p.take(r.Name, "REVOKE "+Quote(parent)+" FROM "+Quote(r.Name), p.before.Rights().Held(parent))
 			p.setMemberOf(r.Name, without(p.Roles[r.Name].MemberOf, []string{parent}))
 		}
 	}
@@ -73,9 +73,9 @@ func (p *planner) regroup(want []Role, drop []string, deferred map[string][]stri
 
 // bridge leaves out AUTHORIZE: no query needs it, and the full set would pass for the permissions of a creator.
 func (p *planner) bridge(role string, between *Ring) {
-	held := p.held(role)
+	held := p.Rights().Held(role)
 	for _, resource := range slices.Sorted(maps.Keys(held)) {
-		gap := without(between.lacks(role, held[resource], resource), []string{"AUTHORIZE"})
+		gap := without(between.Rights().Lacks(role, held[resource], resource), []string{"AUTHORIZE"})
 		switch _, named := grantOn(resource); {
 		case len(gap) == 0:
 		case named && isData(resource) && p.mayPass(gap, resource), named && p.managerMayPass(gap, resource):

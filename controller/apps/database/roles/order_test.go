@@ -49,25 +49,25 @@ func execute(t *testing.T, r *Ring, cql string) {
 			r.Roles[name] = a
 		}
 	case isPermission:
-		resource := someResources[slices.IndexFunc(someResources, func(s string) bool { return strings.HasPrefix(on, resourceCQL(s)) })]
+		resource := someResources[slices.IndexFunc(someResources, func(s string) bool { return strings.HasPrefix(on, ResourceCQL(s)) })]
 		list := strings.Split(permissions, ", ")
 		if r.Permissions[role][resource] = without(r.Permissions[role][resource], list); verb == "GRANT" {
 			r.Permissions[role][resource] = append(r.Permissions[role][resource], list...)
 		}
 	case verb == "REVOKE" && slices.Contains(r.Roles[role].MemberOf, first):
 		r.Roles[role] = Actual{Login: true, MemberOf: without(r.Roles[role].MemberOf, []string{first})}
-	case verb == "GRANT" && !slices.Contains(r.inherited(role), first) && !slices.Contains(r.inherited(first), role):
+	case verb == "GRANT" && !slices.Contains(r.Rights().Inherited(role), first) && !slices.Contains(r.Rights().Inherited(first), role):
 		r.Roles[role] = Actual{Login: true, MemberOf: append(r.Roles[role].MemberOf, first)}
 	default:
 		t.Fatalf("Cassandra refuses %s", cql)
 	}
 }
 
-func rights(r *Ring) (all []string) {
+func allRights(r *Ring) (all []string) {
 	for _, role := range slices.Sorted(maps.Keys(r.Roles)) {
 		for _, resource := range someResources {
 			both := []string{"MODIFY", "SELECT"}
-			for _, permission := range without(both, r.lacks(role, both, resource)) {
+			for _, permission := range without(both, r.Rights().Lacks(role, both, resource)) {
 				all = append(all, role+" "+permission+" "+resource)
 			}
 		}
@@ -77,7 +77,7 @@ func rights(r *Ring) (all []string) {
 
 // reach runs plans until nothing differs, and interrupts each at random. It returns the rights after every statement.
 func reach(t *testing.T, random *rand.Rand, r *Ring, want []Role, drop []string) (history [][]string) {
-	for history = append(history, rights(r)); ; {
+	for history = append(history, allRights(r)); ; {
 		plan := Diff(r, want, drop)
 		if len(plan.Problems) > 0 || len(history) > 100 {
 			t.Fatalf("the plan does not converge: %v, %v", plan.Problems, plan.Statements)
@@ -87,7 +87,7 @@ func reach(t *testing.T, random *rand.Rand, r *Ring, want []Role, drop []string)
 		}
 		for _, s := range plan.Statements[:1+random.IntN(len(plan.Statements))] {
 			execute(t, r, s.CQL)
-			history = append(history, rights(r))
+			history = append(history, allRights(r))
 		}
 	}
 }
@@ -107,7 +107,7 @@ func TestARightThatStaysIsNeverInterruptedAndEveryLossIsNamed(t *testing.T) {
 		}
 		reach(t, random, fresh, want, nil)
 		history := reach(t, random, ring, want, drop)
-		lost := without(history[0], rights(fresh))
+		lost := without(history[0], allRights(fresh))
 		for i, now := range history {
 			if gap := without(without(history[0], lost), now); len(gap) > 0 {
 				t.Fatalf("seed %d: statement %d interrupts %q", seed, i, gap)
@@ -116,8 +116,8 @@ func TestARightThatStaysIsNeverInterruptedAndEveryLossIsNamed(t *testing.T) {
 		for _, right := range lost {
 			losers = append(losers, strings.Fields(right)[0])
 		}
-		if !slices.Equal(rights(ring), rights(fresh)) || !slices.Equal(without(named, drop), without(sorted(losers), drop)) {
-			t.Fatalf("seed %d: ends with %q, names %q, and takes %q", seed, rights(ring), named, lost)
+		if !slices.Equal(allRights(ring), allRights(fresh)) || !slices.Equal(without(named, drop), without(sorted(losers), drop)) {
+			t.Fatalf("seed %d: ends with %q, names %q, and takes %q", seed, allRights(ring), named, lost)
 		}
 	}
 }

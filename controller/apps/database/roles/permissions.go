@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 )
 
 // withAuthorize returns what Cassandra requires of a role that grants or revokes the permissions.
@@ -44,12 +46,12 @@ func (p *planner) grantPermissions(r Role) map[string][]string {
 		switch missing := without(want[resource], p.Permissions[r.Name][resource]); {
 		case len(missing) == 0:
 		case !p.has(g):
-			p.problem(r.Name, "%s does not exist; capitals count", resourceCQL(resource))
+			p.problem(r.Name, "%s does not exist; capitals count", ResourceCQL(resource))
 		case len(without(missing, possible)) > 0:
 			p.problem(r.Name, "%s needs Cassandra 5.0", strings.Join(without(missing, possible), ", "))
 		case p.permittedToPass(r.Name, missing, resource):
 			p.grant(r.Name, missing, resource)
-		case isData(resource) && len(p.lacks(p.Manager, []string{"AUTHORIZE"}, resource)) > 0:
+		case isData(resource) && len(p.Rights().Lacks(p.Manager, []string{"AUTHORIZE"}, resource)) > 0:
 			p.ClosedKeyspaces = append(p.ClosedKeyspaces, g.Keyspace)
 		}
 	}
@@ -80,7 +82,7 @@ func (p *planner) revokePermissions(want []Role, declared map[string]map[string]
 			all = append(all, entry{r, resource})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b entry) int { return len(lineage(a.resource)) - len(lineage(b.resource)) })
+	slices.SortStableFunc(all, func(a, b entry) int { return len(rights.Lineage(a.resource)) - len(rights.Lineage(b.resource)) })
 	for _, e := range all {
 		p.revoke(e.Role, sorted(without(p.Permissions[e.Name][e.resource], declared[e.Name][e.resource])), e.resource)
 	}
@@ -107,7 +109,7 @@ func (p *planner) revoke(r Role, extra []string, resource string) {
 // createdItself recognises the permissions that Cassandra gives to the creator of a keyspace, table or function. They are
 // not drift.
 func (r *Ring) createdItself(role, resource string) bool {
-	if len(lineage(resource)) < 2 || strings.HasSuffix(resource, "/"+wildcard) {
+	if len(rights.Lineage(resource)) < 2 || strings.HasSuffix(resource, "/"+wildcard) {
 		return false
 	}
 	return len(without(applicable(resource, false), r.Permissions[role][resource])) == 0 && r.mayCreate(role, resource)
@@ -115,9 +117,9 @@ func (r *Ring) createdItself(role, resource string) bool {
 
 // mayCreate reports whether a role could create a resource, which must not be a root.
 func (r *Ring) mayCreate(role, resource string) bool {
-	above := lineage(resource)[1]
+	above := rights.Lineage(resource)[1]
 	if above == functionsRoot { // the functions of a keyspace come with the keyspace
 		above = dataRoot
 	}
-	return len(r.lacks(role, []string{"CREATE"}, above)) == 0
+	return len(r.Rights().Lacks(role, []string{"CREATE"}, above)) == 0
 }

@@ -12,5 +12,5 @@ func ReplicationGrant() map[string][]string {
 func (r *Ring) MayReplicate() bool {
 	enforced := *r
 	enforced.Authorizer = true
-	return len(enforced.lacks(r.Manager, ReplicationGrant()[authKeyspace], authKeyspace)) == 0
+	return len(enforced.Rights().Lacks(r.Manager, ReplicationGrant()[authKeyspace], authKeyspace)) == 0
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 )
 
 // Ring is what the tables of a ring say about its roles at one time.
@@ -14,6 +16,8 @@ type Ring struct {
 	Version5 bool
 	// Authorizer is set if the ring enforces permissions.
 	Authorizer bool
+	// AllKeyspacesHasSystem is as in rights.Roles.
+	AllKeyspacesHasSystem bool
 	// TakesPasswords is set if each client logs in by its password. Otherwise a certificate may decide, or nothing.
 	TakesPasswords bool
 	// HasSuperuser is set if CSM can log in as its own superuser.
@@ -35,15 +39,14 @@ type Ring struct {
 }
 
 // View is a materialized view of a table.
-type View struct{ Keyspace, Name, Table string }
+type View = rights.View
 
 // Actual is a role as the ring has it.
-type Actual struct {
-	Login, Superuser bool
-	PasswordHash     string
-	MemberOf         []string
-	// Written is Cassandra's timestamp of the last write to Login or PasswordHash. A restore brings the earlier one back.
-	Written time.Time
+type Actual = rights.Role
+
+// Rights returns what decides who may do what.
+func (r *Ring) Rights() rights.Roles {
+	return rights.Roles{ByName: r.Roles, Permissions: r.Permissions, Authorizer: r.Authorizer, AllKeyspacesHasSystem: r.AllKeyspacesHasSystem}
 }
 
 // Owns reports whether a role is CSM's. Cassandra gives the creator of a role all permissions on it, and takes them away
@@ -59,50 +62,15 @@ func (r *Ring) Owns(role string) bool {
 	return slices.Contains(held, "ALTER") && slices.Contains(held, "DROP")
 }
 
-// inherited returns a role and all roles that it is a member of, directly or not.
-func (r *Ring) inherited(role string) []string {
-	all := []string{role}
-	for i := 0; i < len(all); i++ {
-		all = append(all, without(r.Roles[all[i]].MemberOf, all)...)
-	}
-	return all
-}
-
 // IsSuperuser reports whether a role is a superuser or inherits from one.
-func (r *Ring) IsSuperuser(role string) bool {
-	return slices.ContainsFunc(r.inherited(role), func(name string) bool { return r.Roles[name].Superuser })
-}
-
-// lacks returns those of the permissions that a role does not hold on a resource in any way.
-func (r *Ring) lacks(role string, permissions []string, resource string) []string {
-	if !r.Authorizer || r.IsSuperuser(role) {
-		return nil
-	}
-	for _, name := range r.inherited(role) {
-		for _, level := range lineage(resource) {
-			permissions = without(permissions, r.Permissions[name][level])
-		}
-	}
-	return permissions
-}
-
-// held returns a role's own and inherited permissions, sorted, by resource.
-func (r *Ring) held(role string) map[string][]string {
-	held := map[string][]string{}
-	for _, name := range r.inherited(role) {
-		for resource, permissions := range r.Permissions[name] {
-			held[resource] = sorted(append(held[resource], permissions...))
-		}
-	}
-	return held
-}
+func (r *Ring) IsSuperuser(role string) bool { return r.Rights().IsSuperuser(role) }
 
 // Access describes all that a role may do, directly or through other roles, one line for each resource.
 func (r *Ring) Access(role string) []string {
 	if r.IsSuperuser(role) {
 		return []string{"SUPERUSER"}
 	}
-	held := r.held(role)
+	held := r.Rights().Held(role)
 	var lines []string
 	for _, resource := range slices.Sorted(maps.Keys(held)) {
 		lines = append(lines, permissionsOn(held[resource], resource))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -123,9 +124,6 @@ func (r *Ring) CheckKeepsLogin(s Spec) error {
 		Do("change it in place of creating it; `csm db check` makes a new role appear in `csm db roles`")
 }
 
-var systemKeyspaces = []string{"system", "system_accord", "system_accord_debug", "system_auth", "system_cluster_metadata",
-	"system_distributed", "system_metrics", "system_schema", "system_traces", "system_views", "system_virtual_schema"}
-
 // ApplicationKeyspaces returns the sorted keyspaces that are not Cassandra's own.
 func (r *Ring) ApplicationKeyspaces() (all []string) {
 	for resource := range r.Resources {
@@ -133,12 +131,12 @@ func (r *Ring) ApplicationKeyspaces() (all []string) {
 			all = append(all, name)
 		}
 	}
-	return sorted(without(all, systemKeyspaces))
+	return sorted(slices.DeleteFunc(all, rights.IsSystemKeyspace))
 }
 
 // GrantsData reports whether a role may already give access to any keyspace or table.
 func (r *Ring) GrantsData(role string) bool {
-	for _, name := range r.inherited(role) {
+	for _, name := range r.Rights().Inherited(role) {
 		for resource, held := range r.Permissions[name] {
 			if isData(resource) && slices.Contains(held, "AUTHORIZE") {
 				return true

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 )
 
 // SuperuserRole returns the superuser that CSM keeps on a ring whose controllers log in as manager.
@@ -16,7 +18,7 @@ func IsOwnRole(manager, role string) bool {
 
 // managerMayPass reports whether the controllers' own role may grant or revoke permissions.
 func (r *Ring) managerMayPass(permissions []string, resource string) bool {
-	return len(r.lacks(r.Manager, withAuthorize(permissions), resource)) == 0
+	return len(r.Rights().Lacks(r.Manager, withAuthorize(permissions), resource)) == 0
 }
 
 // superuserMayPass reports whether CSM's superuser grants and revokes on a resource. It does so only for the data and functions of
@@ -24,7 +26,7 @@ func (r *Ring) managerMayPass(permissions []string, resource string) bool {
 func (r *Ring) superuserMayPass(resource string) bool {
 	root, rest, _ := strings.Cut(resource, "/")
 	keyspace, _, _ := strings.Cut(rest, "/")
-	return r.HasSuperuser && (root == dataRoot || root == functionsRoot) && !slices.Contains(systemKeyspaces, keyspace)
+	return r.HasSuperuser && (root == dataRoot || root == functionsRoot) && !rights.IsSystemKeyspace(keyspace)
 }
 
 // mayPass reports whether CSM can grant or revoke permissions with either of its roles.
@@ -37,7 +39,7 @@ func (r *Ring) passable(permissions []string, resource string) []string {
 	if r.superuserMayPass(resource) {
 		return sorted(permissions)
 	}
-	return sorted(without(permissions, r.lacks(r.Manager, permissions, resource)))
+	return sorted(without(permissions, r.Rights().Lacks(r.Manager, permissions, resource)))
 }
 
 // PersonalLogin returns the statements that give the ring an administrator's own superuser, or drop it.

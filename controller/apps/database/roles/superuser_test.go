@@ -39,7 +39,7 @@ func TestANarrowedKeyspaceTakesWhatTheRoleAndItsLoginsCreatedThere(t *testing.T)
 	want := Role{Spec: Spec{Name: "app", Grants: []DataGrant{create}}}
 	want.Narrowed = ring.NarrowedKeyspaces(before, want.Spec)
 
-	if lacking := Diff(ring, []Role{want}, nil).after.lacks("v1", []string{"SELECT"}, "data/k/t"); len(lacking) == 0 {
+	if lacking := Diff(ring, []Role{want}, nil).after.Rights().Lacks("v1", []string{"SELECT"}, "data/k/t"); len(lacking) == 0 {
 		t.Error("got a login that still reads the table, want none")
 	}
 }
