@@ -44,11 +44,11 @@ func recording(t testing.TB, version string) []byte {
 type fixture struct {
 	agentv1.AgentServiceClient
 	View
-	t                        *testing.T
-	watcher                  *Watcher
-	down                     error
-	events, uses, categories []string
-	report                   *agentv1.ReportUsageRequest
+	t                                *testing.T
+	watcher                          *Watcher
+	down                             error
+	events, logins, uses, categories []string
+	report                           *agentv1.ReportUsageRequest
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -89,6 +89,10 @@ func (f *fixture) Audit(_ context.Context, add, remove []string) (cassandra.Audi
 func (f *fixture) ReportSecurityEvents(_ context.Context, r *agentv1.ReportSecurityEventsRequest, _ ...grpc.CallOption) (
 	*agentv1.ReportSecurityEventsResponse, error) {
 	for _, e := range r.Events {
+		if r.Kind == login {
+			f.logins = append(f.logins, e.Role)
+			continue
+		}
 		f.events = append(f.events, strings.TrimSpace(fmt.Sprintf("%dx %s@%s %s", e.Count, e.Role, e.Client, e.Action)))
 	}
 	return nil, bounds.Check(r)
@@ -220,4 +224,18 @@ func FuzzRecord(f *testing.F) {
 			must(t, bounds.Check(&agentv1.PermissionUse{Role: u.Role, Keyspace: u.Keyspace, Table: u.Table}))
 		}
 	})
+}
+
+func TestARoleThatKeepsLoggingInIsReportedOnceInFiveMinutes(t *testing.T) {
+	f := newFixture(t)
+	for _, after := range []time.Duration{0, time.Minute, loginPrecision} {
+		f.watcher.memory.Events.add(entry{kind: "LOGIN_SUCCESS", role: "dba2", time: f.Now.Add(after)})
+		if err := f.watcher.reportEvents(t.Context(), login, f.Now); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if want := []string{"dba2", "dba2"}; !slices.Equal(f.logins, want) {
+		t.Errorf("got %q, want %q", f.logins, want)
+	}
 }

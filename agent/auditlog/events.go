@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -15,6 +16,7 @@ const (
 	failedLogin = agentv1.SecurityEventKind_SECURITY_EVENT_KIND_FAILED_LOGIN
 	denial      = agentv1.SecurityEventKind_SECURITY_EVENT_KIND_DENIAL
 	roleChange  = agentv1.SecurityEventKind_SECURITY_EVENT_KIND_ROLE_CHANGE
+	login       = agentv1.SecurityEventKind_SECURITY_EVENT_KIND_LOGIN
 )
 
 // maxPending is how many different events wait for a report. One more event counts all others.
@@ -45,12 +47,16 @@ type backlog struct {
 	Pending map[agentv1.SecurityEventKind][]*agentv1.SecurityEvent `json:"pending"`
 	// Roles have logged in or were created here. A failed login shows no other name, because it may be a misplaced password.
 	Roles []string `json:"roles"`
+
+	// noted holds the time of the latest login that each role has added to Pending.
+	noted map[string]time.Time
 }
 
 func (b *backlog) add(e entry) {
 	switch e.kind {
 	case "LOGIN_SUCCESS":
 		b.rememberRole(e.role)
+		b.noteLogin(e)
 	case "LOGIN_ERROR":
 		e.role = ""
 		if strings.HasPrefix(e.operation, uncheckedLogin) {
@@ -71,6 +77,30 @@ func (b *backlog) add(e entry) {
 	case "DROP_ROLE", "GRANT", "REVOKE", "CREATE_IDENTITY", "DROP_IDENTITY": // their grammar has only names
 		b.count(roleChange, e, strings.NewReplacer(" . ", ".", " ,", ",", " ;", "").Replace(strings.Join(tokenize(e.operation), " ")))
 	}
+}
+
+// loginPrecision keeps a role that logs in all the time from causing a report at each poll.
+const loginPrecision = 5 * time.Minute
+
+// noteLogin keeps only the latest login of each role.
+func (b *backlog) noteLogin(e entry) {
+	if e.time.Sub(b.noted[e.role]) < loginPrecision {
+		return
+	}
+	if b.noted == nil || len(b.noted) >= maxRoles {
+		b.noted = map[string]time.Time{}
+	}
+	b.noted[e.role] = e.time
+
+	others := slices.DeleteFunc(b.Pending[login], func(x *agentv1.SecurityEvent) bool { return x.Role == e.role })
+	b.setPending(login, append(others[max(len(others)+1-maxRoles, 0):], &agentv1.SecurityEvent{Role: e.role, FirstTime: timestamppb.New(e.time)}))
+}
+
+func (b *backlog) setPending(kind agentv1.SecurityEventKind, events []*agentv1.SecurityEvent) {
+	if b.Pending == nil {
+		b.Pending = map[agentv1.SecurityEventKind][]*agentv1.SecurityEvent{}
+	}
+	b.Pending[kind] = events
 }
 
 func (b *backlog) rememberRole(role string) {
@@ -97,10 +127,7 @@ func (b *backlog) count(kind agentv1.SecurityEventKind, e entry, action string) 
 		candidates[i].Count++
 		return
 	}
-	if b.Pending == nil {
-		b.Pending = map[agentv1.SecurityEventKind][]*agentv1.SecurityEvent{}
-	}
-	b.Pending[kind] = append(pending, event)
+	b.setPending(kind, append(pending, event))
 }
 
 // describeDenial names the missing permission, or else the statement's verb.

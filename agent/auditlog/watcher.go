@@ -110,7 +110,7 @@ func (w *Watcher) Poll(ctx context.Context, v View) error {
 	w.noteLoss(read.lost, v.Now)
 
 	return errors.Join(w.reportEvents(ctx, roleChange, v.Now), w.reportEvents(ctx, failedLogin, v.Now), w.reportEvents(ctx, denial, v.Now),
-		w.reportUsage(ctx, v.Now, read.caughtUp), w.save())
+		w.reportEvents(ctx, login, v.Now), w.reportUsage(ctx, v.Now, read.caughtUp), w.save())
 }
 
 func (w *Watcher) noteLoss(file string, now time.Time) {
@@ -128,7 +128,8 @@ func (w *Watcher) noteLoss(file string, now time.Time) {
 
 func (w *Watcher) reportEvents(ctx context.Context, kind agentv1.SecurityEventKind, now time.Time) error {
 	pending := w.memory.Events.Pending[kind]
-	if len(pending) == 0 || kind != roleChange && now.Sub(w.sent[kind]) < failurePause {
+	isFailure := kind == failedLogin || kind == denial
+	if len(pending) == 0 || isFailure && now.Sub(w.sent[kind]) < failurePause {
 		return nil
 	}
 	n := min(len(pending), eventsPerReport)

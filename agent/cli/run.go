@@ -157,7 +157,7 @@ func helperCommand() *cobra.Command {
 	c := &cobra.Command{Use: "helper [links|restart]", Short: "Run reload commands for the agent (started by the agent)",
 		Args: cobra.MaximumNArgs(1), ValidArgs: []string{"links", "restart"}, Hidden: true,
 		Long: "helper reads requests from standard input and runs only the reload commands in its own agent.yaml. The agent starts it once, so that the agent itself never starts a\n" +
-			"program. `helper links` starts no program: it closes connections of the internode ports in its own agent.yaml, and needs CAP_NET_ADMIN.\n" +
+			"program. `helper links` starts no program: it closes connections of the ports in its own agent.yaml, and needs CAP_NET_ADMIN.\n" +
 			"`helper restart` edits cassandra.yaml and runs the restart hook for a migration, if agent.yaml allows it.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conf, err := load(cmd)
@@ -191,6 +191,13 @@ func linkSites(conf config.Config) map[string]links.Site {
 					return links.Port{}, err
 				}
 				return links.PortOf(inst), nil
+			},
+			ClientPorts: func() ([]links.Port, error) {
+				inst, _, err := in.ReadOptions().Read(in.Config)
+				if err != nil {
+					return nil, err
+				}
+				return links.ClientPortsOf(inst), nil
 			},
 			Stopped: func() error { return stopped(conf) }}
 	}

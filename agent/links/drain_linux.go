@@ -80,6 +80,9 @@ func shutDownIdleDirection(fd int, l Link) error {
 		return nil // Cassandra has reused the descriptor's number
 	}
 
+	if l.isClient {
+		return unix.Shutdown(fd, unix.SHUT_RDWR)
+	}
 	if l.Outbound {
 		return unix.Shutdown(fd, unix.SHUT_RD)
 	}

@@ -23,6 +23,8 @@ type request struct {
 	// Drain asks to drain the connections instead of resetting them. Check only asks whether that is possible.
 	Drain bool `json:"drain,omitempty"`
 	Check bool `json:"check,omitempty"`
+	// Clients asks to close the CQL connections from these addresses instead.
+	Clients []netip.AddrPort `json:"clients,omitempty"`
 }
 
 // ended is the helper's reply.
@@ -35,13 +37,15 @@ type ended struct {
 type Site struct {
 	// Port reads the internode port from cassandra.yaml on each call.
 	Port func() (Port, error)
+	// ClientPorts reads the CQL ports in the same way.
+	ClientPorts func() ([]Port, error)
 	// Stopped returns an error if HOLD or a mode other than manage forbids changes on this host.
 	Stopped func() error
 }
 
 // Serve runs the helper. It closes a requested connection only if the named Cassandra has opened it to the named peer,
-// or accepted it from that peer on the internode port. sites is keyed by the path of cassandra.yaml. Serve returns nil when the agent
-// disconnects.
+// or accepted it from that peer on the internode port, or from a named client on a CQL port. sites is keyed by the path of
+// cassandra.yaml. Serve returns nil when the agent disconnects.
 func Serve(rw io.ReadWriter, sites map[string]Site, table Table) error {
 	return helper.Serve(rw, func(q request) (ended, error) {
 		site, known := sites[q.Instance]
@@ -51,6 +55,10 @@ func Serve(rw io.ReadWriter, sites map[string]Site, table Table) error {
 		if err := site.Stopped(); err != nil && !q.Check {
 			return ended{}, err
 		}
+		if len(q.Clients) > 0 {
+			return closeClients(table, site, q.Clients)
+		}
+
 		p, err := site.Port()
 		if err != nil {
 			return ended{}, err

@@ -42,6 +42,9 @@ type Link struct {
 	Device uint32 `json:"device,omitempty"`
 	// Outbound is true if this node opened the connection.
 	Outbound bool `json:"outbound,omitempty"`
+
+	// isClient marks a CQL connection, which carries messages in both directions.
+	isClient bool
 }
 
 // Peer is the address at the other end.

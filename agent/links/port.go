@@ -19,6 +19,15 @@ func PortOf(i *cassandra.Instance) Port {
 	return Port{Address: i.Listen, Broadcast: i.Broadcast, Number: i.StoragePort, PID: i.Process.PID}
 }
 
+// ClientPortsOf returns the CQL ports of an instance.
+func ClientPortsOf(i *cassandra.Instance) []Port {
+	ports := []Port{{Address: i.RPC, Number: i.NativePort, PID: i.Process.PID}}
+	if second := i.OtherPorts.SecondCQL; second != 0 {
+		ports = append(ports, Port{Address: i.RPC, Number: second, PID: i.Process.PID})
+	}
+	return ports
+}
+
 // InRing returns the port with the other storage ports that a listing of the ring has.
 func (p Port) InRing(view *agentv1.RingView) Port {
 	for _, m := range view.GetMembers() {

@@ -122,6 +122,7 @@ type Node struct {
 	client    *connection.Client
 	watch     *watch.Watch
 	wake      chan struct{}
+	newTarget chan struct{} // wakes closeOldSessions
 	tasks     chan *agentv1.ProofTask
 	relay     *relay.Relay
 	finishing atomic.Bool
@@ -241,7 +242,8 @@ func Open(o Options) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{o: o, folder: f, log: o.Logger.With("instance", o.Instance.StateName()), wake: make(chan struct{}, 1),
-		tasks: make(chan *agentv1.ProofTask, 32), certified: map[string]cachedLeaf{},
+		newTarget: make(chan struct{}, 1),
+		tasks:     make(chan *agentv1.ProofTask, 32), certified: map[string]cachedLeaf{},
 		births: map[string]time.Time{}, attempts: map[string]*decide.Attempt{}, unanswered: unansweredClaims{},
 		failures: map[string]int{}, rest: map[string]time.Time{}, actions: map[string]decide.Action{},
 		stamps: map[string]string{}, waiting: map[string]chan *agentv1.Proof{}, early: map[string]*agentv1.Proof{},
@@ -329,6 +331,7 @@ func (n *Node) Run(ctx context.Context) error {
 	wg.Go(func() { n.watchAuditLog(ctx) })
 	wg.Go(func() { n.watchJMX(ctx) })
 	wg.Go(func() { n.watchMedusa(ctx) })
+	wg.Go(func() { n.closeOldSessions(ctx) })
 	defer wg.Wait()
 	defer stop()
 	for ctx.Err() == nil {

@@ -65,6 +65,10 @@ func (n *Node) Target(t *agentv1.Target) {
 	if t.Protection != nil {
 		n.protections.wake()
 	}
+	select {
+	case n.newTarget <- struct{}{}:
+	default:
+	}
 	n.log.Info("target", "generation", t.Generation, "stores", len(t.Stores), "frozen", t.Frozen.GetActive())
 	if news {
 		n.poke()

@@ -287,6 +287,17 @@ components:
       schema:
         maxLength: 63
         type: string
+    "on":
+      description: KEYSPACE, KEYSPACE.TABLE, or a resource such as roles/admin
+      example: shop.orders
+      explode: false
+      in: query
+      name: "on"
+      schema:
+        examples:
+          - shop.orders
+        maxLength: 1024
+        type: string
     orderBy:
       description: a field, or a field and desc
       explode: false
@@ -312,6 +323,17 @@ components:
       name: pageToken
       schema:
         maxLength: 1024
+        type: string
+    permission:
+      description: 'default: SELECT on data'
+      example: MODIFY
+      explode: false
+      in: query
+      name: permission
+      schema:
+        examples:
+          - MODIFY
+        maxLength: 32
         type: string
     planOnly:
       description: check the request and return its plan; change nothing
@@ -818,6 +840,35 @@ components:
         - reason
         - time
       type: object
+    AccessAnswer:
+      additionalProperties: false
+      properties:
+        entries:
+          items:
+            $ref: '#/components/schemas/AccessLine'
+          type:
+            - array
+            - "null"
+        readTime:
+          description: of the oldest reading; at most 45 s ago, and after CSM's last change of a role
+          format: date-time
+          type: string
+        title:
+          examples:
+            - Who has SELECT on shop
+          type: string
+        unknown:
+          description: what CSM could not read, so that entries may be missing
+          items:
+            $ref: '#/components/schemas/UnknownAccess'
+          type:
+            - array
+            - "null"
+      required:
+        - title
+        - entries
+        - readTime
+      type: object
     AccessCheck:
       additionalProperties: false
       properties:
@@ -913,6 +964,109 @@ components:
         - bindings
         - roles
         - allowed
+      type: object
+    AccessHolder:
+      additionalProperties: false
+      properties:
+        bundle:
+          description: ID of the bundle that has the login
+          type: string
+        kind:
+          enum:
+            - person
+            - application
+            - node
+            - nodes
+            - csm
+            - passwords-file
+            - hosts
+            - certificates
+            - anyone
+            - unknown
+          type: string
+        name:
+          description: a person's subject, or the ID of an application or a node
+          examples:
+            - orders
+          type: string
+        owner:
+          description: the subject that answers for it
+          examples:
+            - user:alice
+          type: string
+      required:
+        - kind
+      type: object
+    AccessLine:
+      additionalProperties: false
+      properties:
+        cluster:
+          examples:
+            - prod-eu
+          type: string
+        hasEnded:
+          description: CSM was told to end it, and has not seen it fail yet
+          type: boolean
+        hasPassword:
+          type: boolean
+        holder:
+          $ref: '#/components/schemas/AccessHolder'
+        holderText:
+          examples:
+            - application orders, bundle orders-prod-eu
+          type: string
+        identities:
+          description: of the certificates that log in as the role
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        lastLoginTime:
+          description: or the last open session, to within five minutes
+          format: date-time
+          type: string
+        login:
+          description: absent if the port asks for none
+          examples:
+            - orders
+          type: string
+        oldSessions:
+          description: those that an earlier password opened
+          format: int64
+          type: integer
+        port:
+          enum:
+            - cql
+            - internode
+            - jmx
+            - other
+          type: string
+        rights:
+          items:
+            $ref: '#/components/schemas/AccessRight'
+          type:
+            - array
+            - "null"
+        rightsText:
+          examples:
+            - - SELECT ON KEYSPACE "shop", through orders
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        sessions:
+          description: open connections
+          format: int64
+          type: integer
+      required:
+        - cluster
+        - holderText
+        - rightsText
+        - port
+        - holder
+        - rights
       type: object
     AccessRequest:
       additionalProperties: false
@@ -1135,18 +1289,56 @@ components:
           format: date-time
           type: string
         source:
-          description: 'foreign: CSM does not own the role'
+          description: 'csm: the cluster or CSM needs it; foreign: not CSM''s'
           enum:
             - file
             - group
             - api
             - bundle
             - shell
+            - csm
             - foreign
           type: string
       required:
         - role
         - source
+      type: object
+    AccessRight:
+      additionalProperties: false
+      properties:
+        by:
+          description: 'takeover: it can give itself the last role of through'
+          enum:
+            - grant
+            - superuser
+            - unchecked
+            - takeover
+            - cached
+          type: string
+        isPart:
+          description: it covers only a part of what was asked for
+          type: boolean
+        permissions:
+          description: of a grant
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        resource:
+          description: of a grant, as Cassandra names it
+          examples:
+            - data/shop
+          type: string
+        through:
+          description: the chain of memberships; the last role has the right
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - by
       type: object
     AcmeAccount:
       additionalProperties: false
@@ -20914,6 +21106,28 @@ components:
         - role
         - scope
       type: object
+    UnknownAccess:
+      additionalProperties: false
+      properties:
+        cluster:
+          examples:
+            - prod-eu
+          type: string
+        detail:
+          examples:
+            - 10.0.0.7:9042 does not answer
+          type: string
+        what:
+          enum:
+            - roles
+            - sessions
+            - ports
+          type: string
+      required:
+        - cluster
+        - what
+        - detail
+      type: object
     UnknownLogin:
       additionalProperties: false
       properties:
@@ -34807,6 +35021,141 @@ paths:
       tags:
         - clusters
       x-csm-permission: cluster:get
+  /v1/tenants/{tenant}/clusters/{cluster}/access:
+    get:
+      description: Use - as the cluster for all clusters of the tenant.
+      operationId: getClusterAccess
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/on'
+        - $ref: '#/components/parameters/permission'
+        - description: only what this application holds
+          example: orders
+          explode: false
+          in: query
+          name: application
+          schema:
+            examples:
+              - orders
+            maxLength: 63
+            type: string
+        - description: only what this person holds, with any of their accounts
+          example: alice
+          explode: false
+          in: query
+          name: user
+          schema:
+            examples:
+              - alice
+            maxLength: 512
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/AccessAnswer'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List who can get into a cluster, by which port, and to what
+      tags:
+        - access reviews
+      x-csm-permission: clusterAccess:get
+  /v1/tenants/{tenant}/clusters/{cluster}/access:export:
+    get:
+      description: Use - as the cluster for all clusters of the tenant.
+      operationId: exportClusterAccess
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/on'
+        - $ref: '#/components/parameters/permission'
+        - description: only what this application holds
+          example: orders
+          explode: false
+          in: query
+          name: application
+          schema:
+            examples:
+              - orders
+            maxLength: 63
+            type: string
+        - description: only what this person holds, with any of their accounts
+          example: alice
+          explode: false
+          in: query
+          name: user
+          schema:
+            examples:
+              - alice
+            maxLength: 512
+            type: string
+        - explode: false
+          in: query
+          name: format
+          schema:
+            default: pdf
+            enum:
+              - pdf
+              - html
+              - csv
+            type: string
+      responses:
+        "200":
+          content:
+            '*/*':
+              schema:
+                contentMediaType: application/octet-stream
+                format: binary
+                type: string
+          description: the file, with the media type of its format
+          headers:
+            Content-Disposition:
+              schema:
+                type: string
+            Content-Type:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get that list as a report
+      tags:
+        - access reviews
+      x-csm-permission: clusterAccess:get
   /v1/tenants/{tenant}/clusters/{cluster}/accessRequests:
     get:
       operationId: listAccessRequests

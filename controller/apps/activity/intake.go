@@ -66,6 +66,10 @@ type budget struct {
 
 // RecordEvents writes a node's events to the audit log. Above the rate it refuses them, and the agent keeps counting.
 func (in *Intake) RecordEvents(ctx context.Context, node string, r *agentv1.ReportSecurityEventsRequest) error {
+	if r.Kind == agentv1.SecurityEventKind_SECURITY_EVENT_KIND_LOGIN {
+		return database.RecordLogins(ctx, in.Env, resource.Parent(node), r.Events)
+	}
+
 	kind, known := eventTypes[r.Kind]
 	if !known {
 		return fault.New(fault.Invalid, "bad-event-kind", "this controller does not know events of kind %d", r.Kind).Do("upgrade it")
@@ -184,4 +188,9 @@ func (in *Intake) UsageTarget(ctx context.Context, node string) (*agentv1.UsageT
 		}
 		return &agentv1.UsageTarget{Id: start.UnixMilli(), EndTime: timestamppb.New(end)}, err
 	})
+}
+
+// OldSessions returns the clients whose connections a node's agent must close.
+func (in *Intake) OldSessions(ctx context.Context, node string) ([]string, error) {
+	return database.OldClientsOf(ctx, in.Store, node)
 }

@@ -157,19 +157,25 @@ func (s *Service) ConfirmLogins(ctx context.Context, cluster string, logins []st
 		return err
 	}
 
+	var superusers []string
 	after, forgetsSuperuser := maps.Clone(before), false
 	for _, role := range logins {
 		if role == roles.SuperuserRole(c.Role) && c.Status.Lacks.Superuser {
 			forgetsSuperuser = true
 			continue
 		}
-		if !before[role].IsUnconfirmed {
+		if slices.Contains(c.Status.UnknownSuperusers, role) {
+			superusers = append(superusers, role)
+		} else if !before[role].IsUnconfirmed {
 			return fault.New(fault.NotFound, "no-unknown-login", "%.128q is no login that waits for a confirmation", role).
 				Do("`csm db status` lists those")
 		}
 		delete(after, role)
 	}
 
+	if err := s.KnowSuperusers(ctx, cluster, superusers, actor); err != nil {
+		return err
+	}
 	if forgetsSuperuser {
 		if err := s.forgetSuperuser(ctx, cluster, actor); err != nil {
 			return err
@@ -206,23 +212,23 @@ func (s *Service) inspectSecuring(ctx context.Context, cluster string, actual *r
 	return err
 }
 
-// firstUnknown puts superusers first, so that a long list does not hide them.
-func firstUnknown(choices map[string]Choice, actual *roles.Ring) []UnknownLogin {
-	var superusers, others []UnknownLogin
+// firstUnknown leaves out superusers, which have a list of their own.
+func firstUnknown(choices map[string]Choice, actual *roles.Ring) (all []UnknownLogin) {
 	for _, role := range slices.Sorted(maps.Keys(choices)) {
-		if !choices[role].IsUnconfirmed || !actual.Roles[role].Login {
-			continue
-		}
-
-		if actual.IsSuperuser(role) {
-			superusers = append(superusers, UnknownLogin{Role: role, Superuser: true})
-		} else {
-			others = append(others, UnknownLogin{Role: role})
+		isWaiting := choices[role].IsUnconfirmed && actual.Roles[role].Login
+		if isWaiting && !actual.IsSuperuser(role) {
+			all = append(all, UnknownLogin{Role: role})
 		}
 	}
-
-	all := slices.Concat(superusers, others)
 	return all[:min(len(all), maxUnknown)]
+}
+
+// UnknownLogins returns the first logins that wait for a confirmation, the superusers first.
+func (c Connection) UnknownLogins() (all []UnknownLogin) {
+	for _, role := range c.Status.UnknownSuperusers {
+		all = append(all, UnknownLogin{Role: role, Superuser: true})
+	}
+	return append(all, c.Status.UnknownLogins...)
 }
 
 // An UnknownLogin waits for an operator to confirm or drop it.
@@ -242,11 +248,7 @@ func (c Connection) securingConditions() []health.Condition {
 	}
 
 	for _, l := range c.Status.UnknownLogins {
-		name := fmt.Sprintf("%q", l.Role)
-		if l.Superuser {
-			name += " (superuser)"
-		}
-		logins = append(logins, name)
+		logins = append(logins, fmt.Sprintf("%q", l.Role))
 	}
 
 	id, unknown := resource.Last(c.Cluster), unknownLogins.On(Name(c.Cluster), "")

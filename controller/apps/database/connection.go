@@ -55,6 +55,8 @@ type Status struct {
 	// Lacks and UnknownLogins are set only for a secured cluster.
 	Lacks         Lacks          `json:"lacks,omitzero"`
 	UnknownLogins []UnknownLogin `json:"unknownLogins,omitempty"`
+	// UnknownSuperusers are the first of the logins with a superuser's rights that CSM does not know.
+	UnknownSuperusers []string `json:"unknownSuperusers,omitempty"`
 	// Problem says why the survey failed. bundle.ReadUses reads it by its JSON name.
 	Problem string `json:"problem,omitempty"`
 	// LoginRefused is set if the survey failed because the ring does not know CSM's own password.
@@ -178,6 +180,8 @@ func allowsAll(instances []instance) bool {
 type instance struct {
 	*agentv1.InstanceFacts
 	node string
+	// isConnected is false if the facts may be old.
+	isConnected bool
 }
 
 // instances returns what the active agents of a cluster report about their Cassandra. It refuses a cluster without any.
@@ -186,11 +190,11 @@ func (s *Service) instances(ctx context.Context, cluster string) ([]instance, er
 		return state.Collect(ctx, q, func(row state.Scanner) (instance, error) {
 			i := instance{InstanceFacts: &agentv1.InstanceFacts{}}
 			var encoded []byte
-			if err := row.Scan(&i.node, &encoded); err != nil {
+			if err := row.Scan(&i.node, &i.isConnected, &encoded); err != nil {
 				return i, err
 			}
 			return i, proto.Unmarshal(encoded, i.InstanceFacts)
-		}, `SELECT n.name, n.instance FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+		}, `SELECT n.name, g.connected, n.instance FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
 			WHERE n.cluster = ? AND g.state = 'active' AND length(n.instance) > 0 ORDER BY n.running DESC, n.name`, cluster)
 	})
 	if err == nil && len(all) == 0 {

@@ -53,7 +53,7 @@ func TestAnEndIsProvedOnlyByTheNodeItself(t *testing.T) {
 		{seen: observation{forgets: now}, want: now},
 		{seen: observation{err: errors.New("down")}, problem: "not proved on n1 in dc2"},
 		{seen: observation{forgets: now, existing: has}, problem: "still has the role"},
-		{seen: observation{forgets: now, connected: has}, problem: "open session"},
+		{seen: observation{forgets: now, connected: map[string][]string{"app": {"10.0.0.9:50000"}}}, problem: "open session"},
 		{proved: earlier, seen: observation{err: errors.New("down")}, want: earlier},
 		{proved: earlier, seen: observation{forgets: now, existing: has}, problem: "still has the role"},
 	} {

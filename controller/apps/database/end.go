@@ -45,8 +45,10 @@ func (s *Service) drop(ctx context.Context, cluster string) error {
 // observation is what one node says about the dropped roles.
 type observation struct {
 	node ringdb.Node
-	// existing are the roles that the node can still read. connected are those with a session that it never checks again.
-	existing, connected map[string]bool
+	// existing are the roles that the node can still read.
+	existing map[string]bool
+	// connected holds the sessions that it never checks again, by role.
+	connected map[string][]string
 	// forgets is when its caches hold nothing from before this reading.
 	forgets time.Time
 	err     error
@@ -61,12 +63,19 @@ func (s *Service) prove(ctx context.Context, cluster string) error {
 	}
 	var out reports
 	var open []Role
+	var reusable []string
 	for _, r := range all {
+		if len(r.Proofs) == 0 && !r.isOneTimeLogin() {
+			reusable = append(reusable, r.Name)
+		}
 		if len(r.Proofs) == 0 || slices.ContainsFunc(r.Proofs, func(p EndProof) bool { return p.EndTime.IsZero() }) {
 			open = append(open, r)
 		} else if !slices.ContainsFunc(r.Proofs, func(p EndProof) bool { return p.EndTime.After(s.Clock.Now()) }) {
 			out.add(r, Ended, Progress{Proofs: r.Proofs})
 		}
+	}
+	if err := s.endSessions(ctx, cluster, reusable); err != nil {
+		return err
 	}
 	if err := s.report(ctx, cluster, systemActor, out); err != nil || len(open) == 0 {
 		return err
@@ -155,7 +164,7 @@ func proofsOf(r Role, observations []observation, redrop error) (p Progress) {
 			why = describe(redrop)
 		case seen.existing[r.Name]:
 			why = proof.Node + " still has the role"
-		case seen.connected[r.Name]:
+		case len(seen.connected[r.Name]) > 0:
 			why = "the role has an open session on " + proof.Node + ", which does not enforce permissions; stop the client"
 		case !earlier.IsZero():
 			proof.EndTime = earlier

@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -50,6 +51,10 @@ func (s *Service) Conditions(ctx context.Context) (out []health.Condition, err e
 	if err != nil {
 		return nil, err
 	}
+	if out, err = s.OldSessionConditions(ctx, ""); err != nil {
+		return nil, err
+	}
+
 	counts, err := s.Counts(ctx)
 	for _, c := range connections {
 		own := counts[c.Cluster]
@@ -58,7 +63,34 @@ func (s *Service) Conditions(ctx context.Context) (out []health.Condition, err e
 	return out, err
 }
 
+// EndingConditions names the logins that are ending without a problem, for the verdict. It leaves out an expiry, which is routine.
+func (s *Service) EndingConditions(ctx context.Context) (out []health.Condition, _ error) {
+	ending, err := s.roles(ctx, `state IN ('ending', 'dropped') AND spec ->> 'login' AND status ->> 'problem' IS NULL
+		AND end_reason NOT LIKE '%expired'`)
+	if err != nil {
+		return nil, fmt.Errorf("read the roles that are ending: %w", err)
+	}
+
+	byCluster := map[string][]string{}
+	for _, r := range ending {
+		login := fmt.Sprintf("%.128q", r.Name)
+		if r.Holder != "" {
+			login += " of " + resource.Last(r.Holder)
+		}
+		cluster := resource.Parent(r.FullName)
+		byCluster[cluster] = append(byCluster[cluster], login)
+	}
+
+	for _, cluster := range slices.Sorted(maps.Keys(byCluster)) {
+		out = append(out, accessEnding.On(Name(cluster), "not every node has shown the end of these logins yet: %s", firstFew(byCluster[cluster])).
+			Fix("this takes a few seconds; {} lists them", "csm db roles -c "+resource.Last(cluster)+" --state ending"))
+	}
+	return out, nil
+}
+
 var (
+	accessEnding = health.Define(health.Kind{Type: "access-ending", Scope: health.Cluster, Severity: health.Warning, Advice: true,
+		Exposes: true, Check: health.CheckSafety, Alerting: health.Never, Doc: "CSM is ending a login, which may work for a few more seconds."})
 	accessNotEnded = health.Define(health.Kind{Type: "access-not-ended", Scope: health.Cluster,
 		Severity: health.Error, Check: health.CheckControllers, NeedsCassandra: true, Exposes: true,
 		Doc: "A database role should have ended, but may still work."})
@@ -118,6 +150,7 @@ func (c Connection) Conditions(counts RoleCounts) (out []health.Condition) {
 		problem(roleDrift, drift).Fix("`csm db plan` shows the difference, and {} restores the roles", "csm db apply"+flag),
 		problem(roleBlocked, counts.activeProblem).
 			Fix("the role differs from its declaration, and apply cannot restore it; {} lists all such roles", "csm db plan"+flag),
+		c.superuserCondition(),
 		c.replicationCondition(),
 		c.settingsCondition(),
 		problem(broadAccess, c.Status.Broad).Fix("{} finds the permissions that they use", "csm db observe"+flag+" --for 7d"),

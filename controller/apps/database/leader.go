@@ -49,11 +49,12 @@ var taskKinds = map[string]taskKind{
 	"follow": {(*Service).follow, 30 * time.Second},
 	"groups": {(*Service).SyncGroups, time.Minute},
 
+	"sessions":  {(*Service).followOldSessions, time.Second},
 	"replicate": {(*Service).followMembers, 3 * time.Second},
 }
 
 // tasksDuringHold go on after a restore: they only read the ring, or end access that was revoked.
-var tasksDuringHold = []string{"survey", Ending, dropped}
+var tasksDuringHold = []string{"survey", "sessions", Ending, dropped}
 
 // selectTasks makes a survey due after each restart of a migration and at its end, because the previous one is then outdated.
 const selectTasks = `
@@ -63,6 +64,7 @@ UNION ALL SELECT 'follow', cluster, max(generation) FROM database_roles WHERE st
 UNION ALL SELECT 'survey', cluster, login_revision + coalesce((SELECT run ->> 'Progress' FROM ring_migrations m
   WHERE m.cluster = databases.cluster AND end_ms = 0), 0) FROM databases
 UNION ALL SELECT 'replicate', cluster, login_revision FROM databases WHERE status ->> 'mayReplicate'
+UNION ALL SELECT 'sessions', cluster, max(change_ms) FROM database_old_sessions GROUP BY 2
 UNION ALL SELECT 'groups', cluster, 0 FROM databases WHERE groups <> '[]'`
 
 func (s *Service) dueTasks(ctx context.Context) (map[task]uint64, error) {

@@ -110,6 +110,7 @@ func (s *Service) closeIdleLinks(ctx context.Context) {
 		if ctx.Err() != nil || s.Clock.Since(l.lastUse) > idleLimit {
 			l.Close()
 			delete(s.links, cluster)
+			s.readings.Delete(cluster)
 		}
 	}
 }

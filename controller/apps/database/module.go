@@ -18,6 +18,9 @@ import (
 // Schema is the number from which the tables of this package are in force.
 const Schema = 1120
 
+// schemaOpenAccess numbers the tables of superusers.go and oldsessions.go. Their commands wait for state.Release13.
+const schemaOpenAccess = state.Release13 - 3
+
 const (
 	// workSignal wakes the leader when a role needs statements.
 	workSignal = "system/databaseWork"
@@ -89,7 +92,7 @@ var (
 // Events lists the types of this package's audit events.
 var Events = []events.Type{eventConnect, eventSetUp, eventDisconnect, eventGroups, eventSet, eventActivate, eventDrift,
 	eventRepair, eventEnd, eventProve, eventHandBack, eventPassOn, eventReplicate, eventKeepSuperuser, eventForgetSuperuser, eventUseSuperuser,
-	eventChoose, eventEndPersonal}
+	eventChoose, eventEndPersonal, eventKnowSuperusers, eventEndSessions}
 
 // Module returns the tables and commands.
 func Module() state.Module {
@@ -98,6 +101,8 @@ func Module() state.Module {
 		Migrations: []state.Migration{{Number: Schema, SQL: tables, Opens: "Cassandra roles and grants as code (csm db)"},
 			{Number: schemaFormerRoles, SQL: formerRolesTable, Opens: "reconnecting a cluster under its previous role (csm db connect), " +
 				"and rotations that do not wait for the controllers' own certificates"},
+			{Number: schemaOpenAccess, SQL: knownSuperusersTable + oldSessionsTable,
+				Opens: "alerts about unknown superusers, and closing the sessions of a replaced password"},
 			{Number: schemaSecuring, SQL: securingTables, Opens: "CSM's own superuser, and personal logins of administrators"}},
 		Alterations: []state.Alteration{{Number: schemaUpdateRole, Opens: "changing a Cassandra role that belongs to no file"},
 			{Number: schemaExistingRings, Opens: "adopting and handing back Cassandra roles, their limits, and grants on functions and MBeans"},
@@ -111,19 +116,24 @@ func Module() state.Module {
 			state.HandleSince(r, schemaUpdateRole, applyUpdateRole)
 			state.HandleSince(r, state.Release13, applyKeepSuperuser)
 			state.HandleSince(r, state.Release13, applyChoices)
+			state.HandleSince(r, state.Release13, applyKnownSuperusers)
+			state.HandleSince(r, state.Release13, applyOldSessions)
+			r.Audit(&clusterv1.SetKnownSuperusers{}, eventKnowSuperusers)
 			r.Audit(&clusterv1.KeepDatabaseSuperuser{}, eventKeepSuperuser)
 			r.Audit(&clusterv1.SetDatabaseChoices{}, eventChoose)
 			r.Audit(&clusterv1.UpdateDatabaseRole{}, eventSet)
 			r.Audit(&clusterv1.ConnectDatabase{}, eventConnect)
 			r.Audit(&clusterv1.DisconnectDatabase{}, eventDisconnect)
 			r.Audit(&clusterv1.SetDatabaseRoles{}, eventSet)
-			r.Routine(&clusterv1.ReportDatabase{}, &clusterv1.ReportDatabaseRoles{})
+			r.Routine(&clusterv1.ReportDatabase{}, &clusterv1.ReportDatabaseRoles{}, &clusterv1.SetOldSessions{})
 		},
 		TenantData: []state.TenantData{
 			{Tables: "databases.cluster database_roles.cluster database_uses.cluster",
 				Readable: "Database roles with their holders and grants"},
 			{Tables: "database_former_roles.cluster", Since: schemaFormerRoles, Readable: "Names of CSM's previous database roles"},
 			{Tables: "database_choices.cluster database_reviews.cluster", Since: schemaSecuring, Readable: "Names of chosen database logins"},
+			{Tables: "database_known_superusers.cluster database_old_sessions.cluster", Since: schemaOpenAccess,
+				Readable: "Names of database superusers, and addresses of sessions that must end"},
 			{Tables: "database_superusers.cluster", Since: schemaSecuring, Protected: "Passwords of CSM's database superusers"},
 			{Tables: "databases", Protected: "Database passwords"},
 		},
@@ -182,7 +192,8 @@ func applyDisconnect(a *state.Apply, c *clusterv1.DisconnectDatabase) (*clusterv
 	a.Record(eventDisconnect.On(Name(c.Cluster)))
 	tables := []string{"databases", "database_roles", "database_uses"}
 	if a.InForce(state.Release13) {
-		tables = append(tables, "database_superusers", "database_choices", "database_reviews")
+		tables = append(tables, "database_superusers", "database_choices", "database_reviews", "database_known_superusers",
+			"database_old_sessions")
 	}
 	for _, table := range tables {
 		if _, err := a.Exec(`DELETE FROM `+table+` WHERE cluster = ?`, c.Cluster); err != nil {
@@ -214,6 +225,12 @@ func applySurvey(a *state.Apply, c *clusterv1.ReportDatabase) (*clusterv1.Empty,
 	a.Touch(state.Updated, Name(c.Cluster))
 	for _, role := range c.UsedRoles {
 		if _, err := a.Exec(`INSERT OR REPLACE INTO database_uses VALUES (?, ?, ?)`, c.Cluster, role, a.Now.UnixMilli()); err != nil {
+			return nil, err
+		}
+	}
+	for _, l := range c.Logins {
+		if _, err := a.Exec(`INSERT INTO database_uses VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET last_ms = max(last_ms, ?3)`,
+			c.Cluster, l.Role, min(l.TimeMs, a.Now.UnixMilli())); err != nil {
 			return nil, err
 		}
 	}

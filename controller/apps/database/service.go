@@ -52,6 +52,8 @@ type Service struct {
 	links map[string]*link
 	// sending holds a *sync.Mutex for each cluster. See send.
 	sending sync.Map
+	// readings holds the latest Reading of each cluster.
+	readings sync.Map
 	// paces holds a *pace for each cluster.
 	paces sync.Map
 	// replicaProgress holds a replicaProgress for each secured cluster.

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
@@ -65,7 +64,7 @@ func (s *Service) surveyOnce(ctx context.Context, cluster string) error {
 	if err != nil {
 		return err
 	}
-	status, used := c.Status, map[string]bool{}
+	status, used := c.Status, map[string]int{}
 	status.Problem, status.LoginRefused = "", false
 
 	problem := s.inspect(ctx, cluster, &status, used)
@@ -83,7 +82,7 @@ func (s *Service) surveyOnce(ctx context.Context, cluster string) error {
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(used, func(role string, _ bool) bool {
+	maps.DeleteFunc(used, func(role string, _ int) bool {
 		return roles.NameProblem(role) != "" || s.Clock.Since(uses[role]) < usePrecision
 	})
 	batches := Batches(slices.Sorted(maps.Keys(used)), func(role string) int { return len(role) })
@@ -104,7 +103,7 @@ func (s *Service) surveyOnce(ctx context.Context, cluster string) error {
 }
 
 // inspect fills in status and used as far as it gets, and reports drift.
-func (s *Service) inspect(ctx context.Context, cluster string, status *Status, used map[string]bool) error {
+func (s *Service) inspect(ctx context.Context, cluster string, status *Status, used map[string]int) error {
 	r, err := s.open(ctx, cluster)
 	if err != nil {
 		return err
@@ -114,7 +113,7 @@ func (s *Service) inspect(ctx context.Context, cluster string, status *Status, u
 	return cmp.Or(r.Err(), problem)
 }
 
-func (s *Service) inspectRing(ctx context.Context, r *ring, cluster string, status *Status, used map[string]bool) error {
+func (s *Service) inspectRing(ctx context.Context, r *ring, cluster string, status *Status, used map[string]int) error {
 	// The replication comes first, because it can be why the other reads fail.
 	weakness, err := r.replication(ctx)
 	if err == nil && weakness.Message != "" {
@@ -125,33 +124,25 @@ func (s *Service) inspectRing(ctx context.Context, r *ring, cluster string, stat
 	}
 	status.Replication = weakness
 
-	var mu sync.Mutex
-	capabilities, err := r.capabilities(ctx, func(c *ringdb.Conn) error {
-		open, err := c.Sessions(ctx)
-		mu.Lock()
-		defer mu.Unlock()
-		maps.Copy(used, open)
-		return err
-	})
+	seen, err := s.readAfresh(ctx, r)
+	if seen.Sessions != nil {
+		status.Capabilities = seen.Capabilities
+		maps.Copy(used, seen.Sessions)
+	}
 	if err != nil {
 		return err
 	}
-	status.Capabilities = capabilities
-	// The records come first: a role that changes while the ring is read has another generation, so its report is ignored.
-	recorded, err := s.Roles(ctx, cluster)
-	if err != nil {
-		return err
-	}
-	actual, _, err := r.read(ctx, r.contactPoints, recorded)
-	if err != nil {
-		return err
-	}
+
+	actual, recorded := seen.Ring, slices.Clone(seen.Recorded)
 	status.MayReplicate, status.HasSuperuser = actual.MayReplicate(), actual.HasSuperuser
 	if status.DefaultPassword, err = s.hasUnwatchedDefaultPassword(ctx, cluster, actual); err != nil {
 		return err
 	}
 	status.Passwords = seePasswords(status.Passwords, actual, recorded)
 	if err := s.inspectSecuring(ctx, cluster, actual, status); err != nil {
+		return err
+	}
+	if status.UnknownSuperusers, err = s.findUnknownSuperusers(ctx, cluster, seen); err != nil {
 		return err
 	}
 	status.Broad = describeBroadAccess(actual, recorded)

@@ -85,7 +85,21 @@ func (s *Service) Redeclare(ctx context.Context, cluster, role, actor string) er
 	if err != nil || len(ended) == 0 {
 		return err
 	}
+	return s.declareAsItIs(ctx, cluster, role, actor)
+}
 
+// Declare gives an undeclared login its record.
+func (s *Service) Declare(ctx context.Context, cluster, role, actor string) error {
+	if _, err := s.Role(ctx, cluster, role); !fault.Is(err, fault.NotFound) {
+		return err
+	}
+	if _, err := s.OwnedRole(ctx, RoleName(cluster, role)); fault.Is(err, fault.NotFound) {
+		return nil
+	}
+	return s.declareAsItIs(ctx, cluster, role, actor)
+}
+
+func (s *Service) declareAsItIs(ctx context.Context, cluster, role, actor string) error {
 	actual, err := s.ReadRing(ctx, cluster)
 	if err != nil {
 		return err

@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 )
 
-func TestALongListOfUnknownLoginsShowsItsSuperuserAndSaysThatItIsCut(t *testing.T) {
+func TestALongListOfUnknownLoginsSaysThatItIsCut(t *testing.T) {
 	choices := map[string]Choice{"zed": {IsUnconfirmed: true}}
 	actual := &roles.Ring{Roles: map[string]roles.Actual{"zed": {Login: true, Superuser: true}}}
 	for i := range maxUnknown {
@@ -22,9 +25,25 @@ func TestALongListOfUnknownLoginsShowsItsSuperuserAndSaysThatItIsCut(t *testing.
 		t.Errorf("got %d logins, want %d", got, maxUnknown)
 	}
 	message := c.securingConditions()[1].Message
-	for _, want := range []string{`"zed" (superuser)`, "others may appear"} {
-		if !strings.Contains(message, want) {
-			t.Errorf("got %q, want %q in it", message, want)
-		}
+	if want := "others may appear"; !strings.Contains(message, want) {
+		t.Errorf("got %q, want %q in it", message, want)
+	}
+}
+
+func TestOnlyAKnownSuperuserRaisesNoAlert(t *testing.T) {
+	now, super := time.Now(), roles.Actual{Login: true, Superuser: true}
+	seen := Reading{Sessions: map[string]int{"locked": 1}, Ring: &roles.Ring{Manager: "csm", HasSuperuser: true, Roles: map[string]roles.Actual{
+		"admin": super, "alice_k3": super, "csm_superuser": super, "dba2": super, "unconfirmed": super, "app": {Login: true},
+		"gods": {Superuser: true}, "heir": {Login: true, MemberOf: []string{"gods"}}, "locked": {Superuser: true}}}}
+	known := map[string]time.Time{firstReading: {}, "admin": {}, "unconfirmed": {}, "dropped": now.Add(-time.Hour), "coming": now}
+
+	present := superusersOf(seen, []Role{{Spec: roles.Spec{Name: "alice_k3"}}})
+	unknown, gone := compareSuperusers(present, known, map[string]Choice{"unconfirmed": {IsUnconfirmed: true}}, now)
+
+	if diff := cmp.Diff([]string{"dba2", "heir", "locked", "unconfirmed"}, unknown); diff != "" {
+		t.Errorf("unknown superusers (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff([]string{"dropped"}, gone); diff != "" {
+		t.Errorf("forgotten superusers (-want +got):\n%s", diff)
 	}
 }

@@ -11,8 +11,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Foreign is the source of a role that CSM does not own.
-const Foreign = "foreign"
+// The sources of a login, besides those of package database.
+const (
+	// Foreign is a role that CSM does not own.
+	Foreign = "foreign"
+	// OfCSM is a role of CSM itself, or the superuser that securing has created.
+	OfCSM = "csm"
+)
 
 // AccessReview is one campaign.
 type AccessReview struct {
@@ -32,7 +37,7 @@ type AccessReview struct {
 // Login is a role that could log in when a review began.
 type Login struct {
 	Role        string    `json:"role" example:"alice@corp"`
-	Source      string    `json:"source" enum:"file,group,api,bundle,shell,foreign" doc:"foreign: CSM does not own the role"`
+	Source      string    `json:"source" enum:"file,group,api,bundle,shell,csm,foreign" doc:"csm: the cluster or CSM needs it; foreign: not CSM's"`
 	Holder      string    `json:"holder,omitempty" doc:"the bundle or the directory user"`
 	Owner       string    `json:"owner,omitempty" doc:"subject that decides"`
 	Identities  []string  `json:"identities,omitempty"`

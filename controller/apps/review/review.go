@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -39,11 +39,11 @@ func (s Service) propose(ctx context.Context, name, actor string, command proto.
 // that CSM does not own.
 func (s Service) Start(ctx context.Context, name, title string, due time.Time, actor string) error {
 	cluster := resource.Parent(name)
-	ring, err := s.Database.ReadRing(ctx, cluster)
+	seen, err := s.Database.ReadAfresh(ctx, cluster)
 	if err != nil {
 		return err
 	}
-	recorded, err := s.Database.Roles(ctx, cluster)
+	holders, err := s.Database.ReadHolders(ctx, cluster, seen)
 	if err != nil {
 		return err
 	}
@@ -51,8 +51,9 @@ func (s Service) Start(ctx context.Context, name, title string, due time.Time, a
 	if err != nil {
 		return err
 	}
+
 	var items [][]byte
-	for _, l := range logins(ring, recorded, uses) {
+	for _, l := range logins(seen.Ring, holders, uses) {
 		item, err := json.Marshal(l)
 		if err != nil {
 			return err
@@ -72,27 +73,21 @@ func (s Service) Start(ctx context.Context, name, title string, due time.Time, a
 	return nil
 }
 
-func logins(ring *roles.Ring, recorded []database.Role, uses map[string]time.Time) (all []Login) {
-	owned := map[string]database.Role{}
-	for _, r := range recorded {
-		if r.State != database.Ended && (ring.Owns(r.Name) || !ring.Authorizer) {
-			owned[r.Name] = r
-		} else if r.Live() && r.Adopted() {
-			owned[r.Name] = database.Role{Spec: r.Spec, Source: Foreign}
-		}
-	}
-	identities := ring.IdentitiesByRole()
-	for _, name := range slices.Sorted(maps.Keys(ring.Roles)) {
-		if !ring.Roles[name].Login {
-			continue
-		}
-		l := Login{Role: name, Source: Foreign, Identities: bounded(identities[name]), MemberOf: bounded(ring.Roles[name].MemberOf),
-			Access: bounded(ring.Access(name)), LastUseTime: uses[name]}
-		if name == ring.Manager {
-			l.Holder = "CSM"
-		}
-		if r, ok := owned[name]; ok {
+func logins(ring *roles.Ring, holders database.Holders, uses map[string]time.Time) (all []Login) {
+	c := rights.Cluster{Roles: ring.Rights(), Identities: ring.IdentitiesByRole()}
+	for _, e := range c.Ask(rights.Question{}) {
+		l := Login{Role: e.Login, Source: Foreign, Identities: bounded(e.Identities), MemberOf: bounded(ring.Roles[e.Login].MemberOf),
+			Access: bounded(describeRights(e)), LastUseTime: uses[e.Login]}
+
+		switch r, holder := holders.Records[e.Login], holders.Of(e.Login); {
+		case r != nil && r.Adopted() && !ring.Owns(e.Login):
+			l.Owner = r.Owner
+		case r != nil:
 			l.Source, l.Holder, l.Owner, l.SinceTime = r.Source, r.Holder, r.Owner, r.ActiveTime
+		case holders.IsUndeclared(e.Login):
+			l.Source, l.Holder = database.FromAPI, describeHolder(holder)
+		case holder.Kind != rights.UnknownHolder:
+			l.Source, l.Holder = OfCSM, describeHolder(holder)
 		}
 		all = append(all, l)
 	}
@@ -112,6 +107,11 @@ func bounded(list []string) []string {
 func (s Service) Decide(ctx context.Context, name string, item Login, decision, comment, subject, actor string) error {
 	if decision == Revoke && item.Source == database.FromFile {
 		if err := s.checkManaged(ctx, resource.Parent(name), item); err != nil {
+			return err
+		}
+	}
+	if decision == Revoke && item.Source == database.FromAPI { // only a role with a record can end
+		if err := s.Database.Declare(ctx, resource.Parent(name), item.Role, actor); err != nil {
 			return err
 		}
 	}

@@ -35,17 +35,17 @@ func TestAReviewListsEveryLoginOfTheRingWithItsSource(t *testing.T) {
 		"missing": database.Pending, "ending": database.Ending, "ended": database.Ended} {
 		recorded = append(recorded, database.Role{Spec: roles.Spec{Name: name, Owner: "user:ada"}, Source: database.FromFile, State: state})
 	}
-	all := logins(ring, recorded, map[string]time.Time{"legacy": statetest.Start})
+	all := logins(ring, database.Reading{Ring: ring, Recorded: recorded}.Holders(), map[string]time.Time{"legacy": statetest.Start})
 	var got []string
 	for _, l := range all {
 		got = append(got, strings.TrimSpace(l.Role+" "+l.Source+" "+l.Holder+l.Owner))
 	}
-	if want := []string{"csm foreign CSM", "ended foreign", "ending file user:ada", "legacy foreign", "recreated foreign", "root foreign",
+	if want := []string{"csm csm CSM", "ended foreign", "ending file user:ada", "legacy foreign", "recreated foreign", "root foreign",
 		"shop file user:ada"}; !slices.Equal(got, want) {
 		t.Fatalf("got %q, want %q", got, want)
 	}
 	if legacy, root, shop := all[3], all[5], all[6]; !legacy.LastUseTime.Equal(statetest.Start) ||
-		!slices.Equal(root.Access, []string{"SUPERUSER"}) || !slices.Equal(shop.Access, []string{`SELECT ON KEYSPACE "shop"`}) {
+		!slices.Equal(root.Access, []string{"SUPERUSER"}) || !slices.Equal(shop.Access, []string{`SELECT ON KEYSPACE "shop", through reader`}) {
 		t.Errorf("%+v", all)
 	}
 }

@@ -11,6 +11,7 @@ type Activity interface {
 	RecordEvents(ctx context.Context, node string, r *agentv1.ReportSecurityEventsRequest) error
 	RecordUsage(ctx context.Context, node, actor string, r *agentv1.ReportUsageRequest) error
 	UsageTarget(ctx context.Context, node string) (*agentv1.UsageTarget, error)
+	OldSessions(ctx context.Context, node string) ([]string, error)
 }
 
 // ReportSecurityEvents records events of the caller's Cassandra.

@@ -337,6 +337,9 @@ func (p *pusher) pushTarget(ctx context.Context) error {
 		if t.Usage, err = p.s.Activity.UsageTarget(ctx, p.x.Node); err != nil {
 			return err
 		}
+		if t.OldSessions, err = p.s.Activity.OldSessions(ctx, p.x.Node); err != nil {
+			return err
+		}
 	}
 	p.at["freeze"] = recheck
 	now := sumOf(t)

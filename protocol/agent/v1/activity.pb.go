@@ -31,6 +31,8 @@ const (
 	SecurityEventKind_SECURITY_EVENT_KIND_FAILED_LOGIN SecurityEventKind = 1
 	SecurityEventKind_SECURITY_EVENT_KIND_DENIAL       SecurityEventKind = 2
 	SecurityEventKind_SECURITY_EVENT_KIND_ROLE_CHANGE  SecurityEventKind = 3
+	// Only the role and the time count. It becomes the role's last login, and no audit event.
+	SecurityEventKind_SECURITY_EVENT_KIND_LOGIN SecurityEventKind = 4
 )
 
 // Enum value maps for SecurityEventKind.
@@ -40,12 +42,14 @@ var (
 		1: "SECURITY_EVENT_KIND_FAILED_LOGIN",
 		2: "SECURITY_EVENT_KIND_DENIAL",
 		3: "SECURITY_EVENT_KIND_ROLE_CHANGE",
+		4: "SECURITY_EVENT_KIND_LOGIN",
 	}
 	SecurityEventKind_value = map[string]int32{
 		"SECURITY_EVENT_KIND_UNSPECIFIED":  0,
 		"SECURITY_EVENT_KIND_FAILED_LOGIN": 1,
 		"SECURITY_EVENT_KIND_DENIAL":       2,
 		"SECURITY_EVENT_KIND_ROLE_CHANGE":  3,
+		"SECURITY_EVENT_KIND_LOGIN":        4,
 	}
 )
 
@@ -521,12 +525,13 @@ const file_agent_v1_activity_proto_rawDesc = "" +
 	"\aseconds\x18\x03 \x01(\rR\aseconds\x12\x19\n" +
 	"\x03gap\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x03gap\x12\x1a\n" +
 	"\bfinished\x18\x05 \x01(\bR\bfinished\"\x15\n" +
-	"\x13ReportUsageResponse*\xa3\x01\n" +
+	"\x13ReportUsageResponse*\xc2\x01\n" +
 	"\x11SecurityEventKind\x12#\n" +
 	"\x1fSECURITY_EVENT_KIND_UNSPECIFIED\x10\x00\x12$\n" +
 	" SECURITY_EVENT_KIND_FAILED_LOGIN\x10\x01\x12\x1e\n" +
 	"\x1aSECURITY_EVENT_KIND_DENIAL\x10\x02\x12#\n" +
-	"\x1fSECURITY_EVENT_KIND_ROLE_CHANGE\x10\x03BEZCgithub.com/cassandra-security-manager/csm/protocol/agent/v1;agentv1b\x06proto3"
+	"\x1fSECURITY_EVENT_KIND_ROLE_CHANGE\x10\x03\x12\x1d\n" +
+	"\x19SECURITY_EVENT_KIND_LOGIN\x10\x04BEZCgithub.com/cassandra-security-manager/csm/protocol/agent/v1;agentv1b\x06proto3"
 
 var (
 	file_agent_v1_activity_proto_rawDescOnce sync.Once

@@ -4051,7 +4051,9 @@ type Target struct {
 	// Absent if the cluster never declared protections. The agent then keeps those that it has saved.
 	Protection *ProtectionTarget `protobuf:"bytes,210,opt,name=protection,proto3" json:"protection,omitempty"`
 	// Roots of other CAs that sign for the ring's CQL ports, DER. They verify what a port serves, and enter no truststore.
-	ServedRoots   [][]byte `protobuf:"bytes,230,rep,name=served_roots,json=servedRoots,proto3" json:"served_roots,omitempty"`
+	ServedRoots [][]byte `protobuf:"bytes,230,rep,name=served_roots,json=servedRoots,proto3" json:"served_roots,omitempty"`
+	// Addresses and ports of the CQL clients whose password was replaced. The agent closes their connections, also during a freeze.
+	OldSessions   []string `protobuf:"bytes,251,rep,name=old_sessions,json=oldSessions,proto3" json:"old_sessions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4208,6 +4210,13 @@ func (x *Target) GetProtection() *ProtectionTarget {
 func (x *Target) GetServedRoots() [][]byte {
 	if x != nil {
 		return x.ServedRoots
+	}
+	return nil
+}
+
+func (x *Target) GetOldSessions() []string {
+	if x != nil {
+		return x.OldSessions
 	}
 	return nil
 }
@@ -6448,7 +6457,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vcontrollers\x18\x8c\x06 \x01(\v2\x19.csm.agent.v1.ControllersH\x00R\vcontrollers\x129\n" +
 	"\n" +
 	"relay_task\x18\x8d\x06 \x01(\v2\x17.csm.agent.v1.RelayTaskH\x00R\trelayTaskB\t\n" +
-	"\amessage\"\x9b\x06\n" +
+	"\amessage\"\xca\x06\n" +
 	"\x06Target\x12\x1b\n" +
 	"\x04node\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x1e\n" +
@@ -6474,7 +6483,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"protection\x18\xd2\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionTargetR\n" +
 	"protection\x12.\n" +
 	"\fserved_roots\x18\xe6\x01 \x03(\fB\n" +
-	"\xea\xe0\x18\x06\b\x80\x80\x01\x10\x10R\vservedRoots\"\xe3\x01\n" +
+	"\xea\xe0\x18\x06\b\x80\x80\x01\x10\x10R\vservedRoots\x12-\n" +
+	"\fold_sessions\x18\xfb\x01 \x03(\tB\t\xea\xe0\x18\x05\b@\x10\x80\x02R\voldSessions\"\xe3\x01\n" +
 	"\x06Frozen\x12\x16\n" +
 	"\x06active\x18\x01 \x01(\bR\x06active\x12\x1d\n" +
 	"\x05scope\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05scope\x12\x1d\n" +

@@ -505,6 +505,8 @@ type ReportDatabase struct {
 	UsedRoles []string `protobuf:"bytes,3,rep,name=used_roles,json=usedRoles,proto3" json:"used_roles,omitempty"`
 	// JSON of the problems of directory groups. Empty: they stay.
 	GroupProblems []byte `protobuf:"bytes,4,opt,name=group_problems,json=groupProblems,proto3" json:"group_problems,omitempty"`
+	// From a node's audit log. Only since release 1.3 is in force.
+	Logins        []*DatabaseLoginTime `protobuf:"bytes,5,rep,name=logins,proto3" json:"logins,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -567,6 +569,260 @@ func (x *ReportDatabase) GetGroupProblems() []byte {
 	return nil
 }
 
+func (x *ReportDatabase) GetLogins() []*DatabaseLoginTime {
+	if x != nil {
+		return x.Logins
+	}
+	return nil
+}
+
+// DatabaseLoginTime says when a role has logged in.
+type DatabaseLoginTime struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Role          string                 `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
+	TimeMs        int64                  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DatabaseLoginTime) Reset() {
+	*x = DatabaseLoginTime{}
+	mi := &file_cluster_v1_database_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DatabaseLoginTime) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DatabaseLoginTime) ProtoMessage() {}
+
+func (x *DatabaseLoginTime) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_database_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DatabaseLoginTime.ProtoReflect.Descriptor instead.
+func (*DatabaseLoginTime) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *DatabaseLoginTime) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *DatabaseLoginTime) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+// SetKnownSuperusers changes which superusers of a ring raise no alert.
+type SetKnownSuperusers struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Known         []string               `protobuf:"bytes,2,rep,name=known,proto3" json:"known,omitempty"`
+	Forgotten     []string               `protobuf:"bytes,3,rep,name=forgotten,proto3" json:"forgotten,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetKnownSuperusers) Reset() {
+	*x = SetKnownSuperusers{}
+	mi := &file_cluster_v1_database_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetKnownSuperusers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetKnownSuperusers) ProtoMessage() {}
+
+func (x *SetKnownSuperusers) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_database_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetKnownSuperusers.ProtoReflect.Descriptor instead.
+func (*SetKnownSuperusers) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SetKnownSuperusers) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *SetKnownSuperusers) GetKnown() []string {
+	if x != nil {
+		return x.Known
+	}
+	return nil
+}
+
+func (x *SetKnownSuperusers) GetForgotten() []string {
+	if x != nil {
+		return x.Forgotten
+	}
+	return nil
+}
+
+// SetOldSessions changes the list of the CQL sessions that a replaced password has opened.
+type SetOldSessions struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Changes       []*OldSessionChange    `protobuf:"bytes,2,rep,name=changes,proto3" json:"changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetOldSessions) Reset() {
+	*x = SetOldSessions{}
+	mi := &file_cluster_v1_database_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetOldSessions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetOldSessions) ProtoMessage() {}
+
+func (x *SetOldSessions) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_database_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetOldSessions.ProtoReflect.Descriptor instead.
+func (*SetOldSessions) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SetOldSessions) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *SetOldSessions) GetChanges() []*OldSessionChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+// OldSessionChange adds or removes one entry of that list.
+type OldSessionChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Role  string                 `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
+	// The node's full name, or its address if it has no agent. Empty: all nodes.
+	Node string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	// The client's address and port. Empty: the node has yet to list its sessions.
+	Client string `protobuf:"bytes,3,opt,name=client,proto3" json:"client,omitempty"`
+	// When the password was replaced. A removal spares the entry of a later change.
+	ChangeMs      int64 `protobuf:"varint,4,opt,name=change_ms,json=changeMs,proto3" json:"change_ms,omitempty"`
+	Remove        bool  `protobuf:"varint,5,opt,name=remove,proto3" json:"remove,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OldSessionChange) Reset() {
+	*x = OldSessionChange{}
+	mi := &file_cluster_v1_database_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OldSessionChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OldSessionChange) ProtoMessage() {}
+
+func (x *OldSessionChange) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_database_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OldSessionChange.ProtoReflect.Descriptor instead.
+func (*OldSessionChange) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *OldSessionChange) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *OldSessionChange) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *OldSessionChange) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *OldSessionChange) GetChangeMs() int64 {
+	if x != nil {
+		return x.ChangeMs
+	}
+	return 0
+}
+
+func (x *OldSessionChange) GetRemove() bool {
+	if x != nil {
+		return x.Remove
+	}
+	return false
+}
+
 // RecordAccessRequest records temporary access that was approved and granted.
 type RecordAccessRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -584,7 +840,7 @@ type RecordAccessRequest struct {
 
 func (x *RecordAccessRequest) Reset() {
 	*x = RecordAccessRequest{}
-	mi := &file_cluster_v1_database_proto_msgTypes[8]
+	mi := &file_cluster_v1_database_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -596,7 +852,7 @@ func (x *RecordAccessRequest) String() string {
 func (*RecordAccessRequest) ProtoMessage() {}
 
 func (x *RecordAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[8]
+	mi := &file_cluster_v1_database_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -609,7 +865,7 @@ func (x *RecordAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordAccessRequest.ProtoReflect.Descriptor instead.
 func (*RecordAccessRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RecordAccessRequest) GetName() string {
@@ -677,7 +933,7 @@ type StartAccessReview struct {
 
 func (x *StartAccessReview) Reset() {
 	*x = StartAccessReview{}
-	mi := &file_cluster_v1_database_proto_msgTypes[9]
+	mi := &file_cluster_v1_database_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -689,7 +945,7 @@ func (x *StartAccessReview) String() string {
 func (*StartAccessReview) ProtoMessage() {}
 
 func (x *StartAccessReview) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[9]
+	mi := &file_cluster_v1_database_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -702,7 +958,7 @@ func (x *StartAccessReview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartAccessReview.ProtoReflect.Descriptor instead.
 func (*StartAccessReview) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StartAccessReview) GetName() string {
@@ -755,7 +1011,7 @@ type DecideAccessReview struct {
 
 func (x *DecideAccessReview) Reset() {
 	*x = DecideAccessReview{}
-	mi := &file_cluster_v1_database_proto_msgTypes[10]
+	mi := &file_cluster_v1_database_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +1023,7 @@ func (x *DecideAccessReview) String() string {
 func (*DecideAccessReview) ProtoMessage() {}
 
 func (x *DecideAccessReview) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[10]
+	mi := &file_cluster_v1_database_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +1036,7 @@ func (x *DecideAccessReview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideAccessReview.ProtoReflect.Descriptor instead.
 func (*DecideAccessReview) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DecideAccessReview) GetName() string {
@@ -828,7 +1084,7 @@ type CloseAccessReview struct {
 
 func (x *CloseAccessReview) Reset() {
 	*x = CloseAccessReview{}
-	mi := &file_cluster_v1_database_proto_msgTypes[11]
+	mi := &file_cluster_v1_database_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +1096,7 @@ func (x *CloseAccessReview) String() string {
 func (*CloseAccessReview) ProtoMessage() {}
 
 func (x *CloseAccessReview) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[11]
+	mi := &file_cluster_v1_database_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +1109,7 @@ func (x *CloseAccessReview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseAccessReview.ProtoReflect.Descriptor instead.
 func (*CloseAccessReview) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{11}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CloseAccessReview) GetName() string {
@@ -877,7 +1133,7 @@ type KeepDatabaseSuperuser struct {
 
 func (x *KeepDatabaseSuperuser) Reset() {
 	*x = KeepDatabaseSuperuser{}
-	mi := &file_cluster_v1_database_proto_msgTypes[12]
+	mi := &file_cluster_v1_database_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +1145,7 @@ func (x *KeepDatabaseSuperuser) String() string {
 func (*KeepDatabaseSuperuser) ProtoMessage() {}
 
 func (x *KeepDatabaseSuperuser) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[12]
+	mi := &file_cluster_v1_database_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +1158,7 @@ func (x *KeepDatabaseSuperuser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepDatabaseSuperuser.ProtoReflect.Descriptor instead.
 func (*KeepDatabaseSuperuser) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{12}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *KeepDatabaseSuperuser) GetCluster() string {
@@ -946,7 +1202,7 @@ type SetDatabaseChoices struct {
 
 func (x *SetDatabaseChoices) Reset() {
 	*x = SetDatabaseChoices{}
-	mi := &file_cluster_v1_database_proto_msgTypes[13]
+	mi := &file_cluster_v1_database_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -958,7 +1214,7 @@ func (x *SetDatabaseChoices) String() string {
 func (*SetDatabaseChoices) ProtoMessage() {}
 
 func (x *SetDatabaseChoices) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[13]
+	mi := &file_cluster_v1_database_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -971,7 +1227,7 @@ func (x *SetDatabaseChoices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDatabaseChoices.ProtoReflect.Descriptor instead.
 func (*SetDatabaseChoices) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{13}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetDatabaseChoices) GetCluster() string {
@@ -1007,7 +1263,7 @@ type DatabaseChoice struct {
 
 func (x *DatabaseChoice) Reset() {
 	*x = DatabaseChoice{}
-	mi := &file_cluster_v1_database_proto_msgTypes[14]
+	mi := &file_cluster_v1_database_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1019,7 +1275,7 @@ func (x *DatabaseChoice) String() string {
 func (*DatabaseChoice) ProtoMessage() {}
 
 func (x *DatabaseChoice) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[14]
+	mi := &file_cluster_v1_database_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1032,7 +1288,7 @@ func (x *DatabaseChoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DatabaseChoice.ProtoReflect.Descriptor instead.
 func (*DatabaseChoice) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{14}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DatabaseChoice) GetRole() string {
@@ -1087,14 +1343,33 @@ const file_cluster_v1_database_proto_rawDesc = "" +
 	"generation\x18\x02 \x01(\x04R\n" +
 	"generation\x12\x1c\n" +
 	"\x05state\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x05state\x12 \n" +
-	"\x06status\x18\x04 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x06R\x06status\"\xb1\x01\n" +
+	"\x06status\x18\x04 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x06R\x06status\"\xf4\x01\n" +
 	"\x0eReportDatabase\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12 \n" +
 	"\x06status\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\x06status\x12)\n" +
 	"\n" +
 	"used_roles\x18\x03 \x03(\tB\n" +
 	"\xea\xe0\x18\x06\b\x80\x02\x10\xe8\aR\tusedRoles\x12/\n" +
-	"\x0egroup_problems\x18\x04 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\rgroupProblems\"\x85\x02\n" +
+	"\x0egroup_problems\x18\x04 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\rgroupProblems\x12A\n" +
+	"\x06logins\x18\x05 \x03(\v2!.csm.cluster.v1.DatabaseLoginTimeB\x06\xea\xe0\x18\x02\x10\x19R\x06logins\"I\n" +
+	"\x11DatabaseLoginTime\x12\x1b\n" +
+	"\x04role\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04role\x12\x17\n" +
+	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\"\x83\x01\n" +
+	"\x12SetKnownSuperusers\x12!\n" +
+	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12 \n" +
+	"\x05known\x18\x02 \x03(\tB\n" +
+	"\xea\xe0\x18\x06\b\x80\x02\x10\xfa\x01R\x05known\x12(\n" +
+	"\tforgotten\x18\x03 \x03(\tB\n" +
+	"\xea\xe0\x18\x06\b\x80\x02\x10\xfa\x01R\tforgotten\"x\n" +
+	"\x0eSetOldSessions\x12!\n" +
+	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12C\n" +
+	"\achanges\x18\x02 \x03(\v2 .csm.cluster.v1.OldSessionChangeB\a\xea\xe0\x18\x03\x10\xfa\x01R\achanges\"\xa1\x01\n" +
+	"\x10OldSessionChange\x12\x1b\n" +
+	"\x04role\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04role\x12\x1b\n" +
+	"\x04node\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12\x1e\n" +
+	"\x06client\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06client\x12\x1b\n" +
+	"\tchange_ms\x18\x04 \x01(\x03R\bchangeMs\x12\x16\n" +
+	"\x06remove\x18\x05 \x01(\bR\x06remove\"\x85\x02\n" +
 	"\x13RecordAccessRequest\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\x12%\n" +
 	"\trequester\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\trequester\x12\x1b\n" +
@@ -1143,7 +1418,7 @@ func file_cluster_v1_database_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_database_proto_rawDescData
 }
 
-var file_cluster_v1_database_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_cluster_v1_database_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_cluster_v1_database_proto_goTypes = []any{
 	(*ConnectDatabase)(nil),       // 0: csm.cluster.v1.ConnectDatabase
 	(*DisconnectDatabase)(nil),    // 1: csm.cluster.v1.DisconnectDatabase
@@ -1153,23 +1428,29 @@ var file_cluster_v1_database_proto_goTypes = []any{
 	(*ReportDatabaseRoles)(nil),   // 5: csm.cluster.v1.ReportDatabaseRoles
 	(*DatabaseRoleReport)(nil),    // 6: csm.cluster.v1.DatabaseRoleReport
 	(*ReportDatabase)(nil),        // 7: csm.cluster.v1.ReportDatabase
-	(*RecordAccessRequest)(nil),   // 8: csm.cluster.v1.RecordAccessRequest
-	(*StartAccessReview)(nil),     // 9: csm.cluster.v1.StartAccessReview
-	(*DecideAccessReview)(nil),    // 10: csm.cluster.v1.DecideAccessReview
-	(*CloseAccessReview)(nil),     // 11: csm.cluster.v1.CloseAccessReview
-	(*KeepDatabaseSuperuser)(nil), // 12: csm.cluster.v1.KeepDatabaseSuperuser
-	(*SetDatabaseChoices)(nil),    // 13: csm.cluster.v1.SetDatabaseChoices
-	(*DatabaseChoice)(nil),        // 14: csm.cluster.v1.DatabaseChoice
+	(*DatabaseLoginTime)(nil),     // 8: csm.cluster.v1.DatabaseLoginTime
+	(*SetKnownSuperusers)(nil),    // 9: csm.cluster.v1.SetKnownSuperusers
+	(*SetOldSessions)(nil),        // 10: csm.cluster.v1.SetOldSessions
+	(*OldSessionChange)(nil),      // 11: csm.cluster.v1.OldSessionChange
+	(*RecordAccessRequest)(nil),   // 12: csm.cluster.v1.RecordAccessRequest
+	(*StartAccessReview)(nil),     // 13: csm.cluster.v1.StartAccessReview
+	(*DecideAccessReview)(nil),    // 14: csm.cluster.v1.DecideAccessReview
+	(*CloseAccessReview)(nil),     // 15: csm.cluster.v1.CloseAccessReview
+	(*KeepDatabaseSuperuser)(nil), // 16: csm.cluster.v1.KeepDatabaseSuperuser
+	(*SetDatabaseChoices)(nil),    // 17: csm.cluster.v1.SetDatabaseChoices
+	(*DatabaseChoice)(nil),        // 18: csm.cluster.v1.DatabaseChoice
 }
 var file_cluster_v1_database_proto_depIdxs = []int32{
 	3,  // 0: csm.cluster.v1.SetDatabaseRoles.changes:type_name -> csm.cluster.v1.DatabaseRoleChange
 	6,  // 1: csm.cluster.v1.ReportDatabaseRoles.reports:type_name -> csm.cluster.v1.DatabaseRoleReport
-	14, // 2: csm.cluster.v1.SetDatabaseChoices.choices:type_name -> csm.cluster.v1.DatabaseChoice
-	3,  // [3:3] is the sub-list for method output_type
-	3,  // [3:3] is the sub-list for method input_type
-	3,  // [3:3] is the sub-list for extension type_name
-	3,  // [3:3] is the sub-list for extension extendee
-	0,  // [0:3] is the sub-list for field type_name
+	8,  // 2: csm.cluster.v1.ReportDatabase.logins:type_name -> csm.cluster.v1.DatabaseLoginTime
+	11, // 3: csm.cluster.v1.SetOldSessions.changes:type_name -> csm.cluster.v1.OldSessionChange
+	18, // 4: csm.cluster.v1.SetDatabaseChoices.choices:type_name -> csm.cluster.v1.DatabaseChoice
+	5,  // [5:5] is the sub-list for method output_type
+	5,  // [5:5] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_database_proto_init() }
@@ -1183,7 +1464,7 @@ func file_cluster_v1_database_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_database_proto_rawDesc), len(file_cluster_v1_database_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -78,7 +78,7 @@ var ownWords = map[string]string{
 	"csm compliance":         "assess attest finding profile settings",
 	"csm compliance finding": "accept assign close remediate remediations reopen",
 	"csm context":            "use",
-	"csm db":                 "accept access apply change-passwords check connect disconnect grant observe review roles shell",
+	"csm db":                 "accept access apply change-passwords check connect disconnect grant observe review roles shell who",
 	"csm db access":          "request",
 	"csm db observe":         "--for",
 	"csm db review":          "close keep",

@@ -232,7 +232,8 @@ func TestOneMoreRunNarrowsAClusterOfTheReleaseUnderLoad(t *testing.T) {
 	s.awaitDoctor("applications may use every keyspace")
 	s.awaitOutput("cluster get shop", "At risk")
 	s.succeeds("cluster secure shop --yes")
-	s.awaitDoctor(`"contractor" (superuser), "dormant"`)
+	s.awaitDoctor(`can read and change everything: "contractor"`)
+	s.awaitDoctor(`known to have chosen: "dormant"`)
 	s.may(s.Login(s.clientTLS(), "dormant", leftPassword), readOrders)
 
 	l := s.personalLogin("1h")

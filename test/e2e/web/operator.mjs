@@ -303,6 +303,19 @@ scenario('shop: a certificate with the node’s address puts the cluster at risk
   await see(verdict, /^(Secured|Needs a look)$/) // an earlier scenario has left the notice of a repair
 })
 
+scenario('shop: the operator asks who can read a keyspace', async () => {
+  await visit(page, `/${tenant}/clusters/shop/database`)
+  await page.getByRole('link', { name: 'Who can get in' }).click()
+  await see(page.getByRole('row').filter({ hasText: 'readers of the passwords file' }).first(), 'SUPERUSER')
+  await page.getByLabel('Keyspace or table').fill('system_auth.roles')
+  await page.getByRole('button', { name: 'Ask' }).click()
+  await see(page, 'Who has SELECT on TABLE "system_auth"."roles"')
+  await look(page, 'who')
+  const saved = page.waitForEvent('download')
+  await act(page, 'Report', {}, 'Report')
+  assert.equal((await saved).suggestedFilename(), 'access.pdf')
+})
+
 scenario('shop: the operator manages roles', async () => {
   await visit(page, `/${tenant}/clusters/shop/database`)
   await submit(page, 'Check now')

@@ -121,6 +121,7 @@ export async function populate(text) {
     'templates/short-lived',
     'approvals',
     'databases',
+    'clusters/prod/access',
     'clusters/prod/database',
     'clusters/prod/accessRequests',
     'clusters/prod/accessReviews',

@@ -46,6 +46,8 @@ type Options struct {
 	Certificates bool
 	// Extra is added to controller.yaml.
 	Extra string
+	// YAML is added to each cassandra.yaml.
+	YAML string
 }
 
 // System is what runs.
@@ -93,6 +95,7 @@ func Start(ctx context.Context, o Options) (s *System, err error) {
 // equip configures a node, and waits until its agent has written its stores.
 func (s *System) equip(ctx context.Context, n *ring.Node) error {
 	err := EditYAML(n, "enabled: true\n  optional: false", "enabled: true\n  optional: true")
+	err = errors.Join(err, EditYAML(n, "cluster_name:", s.YAML+"cluster_name:"))
 	if s.Certificates {
 		err = errors.Join(err, EditYAML(n, "authenticator: PasswordAuthenticator\n", certificateLogin))
 	}

@@ -124,7 +124,14 @@ func (s api) database(ctx context.Context, cluster string, asked DatabaseLogin) 
 	}
 	d := Database{Name: database.Name(cluster), Role: c.Role, Authority: c.Authority, Setup: append([]string{}, setup...), State: "ready",
 		Login: c.Status.Login, EndsWithin: c.Status.EndsWithin.Seconds(), Roles: counts[cluster], Conditions: c.Conditions(counts[cluster]),
-		HasSuperuser: c.Status.HasSuperuser, Superusers: c.Status.Superusers(), UnknownLogins: c.Status.UnknownLogins}
+		HasSuperuser: c.Status.HasSuperuser, Superusers: c.Status.Superusers(), UnknownLogins: c.UnknownLogins()}
+
+	sessions, err := s.db.OldSessionConditions(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	d.Conditions = append(d.Conditions, sessions...)
+
 	if c.Status.Problem != "" {
 		d.State = "unreachable"
 	} else if c.Status.Login == "" {

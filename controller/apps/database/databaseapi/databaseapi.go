@@ -45,6 +45,7 @@ func Feature(db *database.Service) feature.Feature {
 		Loops: append(db.Loops(), feature.Loop{Name: "end the personal logins of former administrators", AfterRestore: feature.Live,
 			Leader: true, Every: 5 * time.Second, Run: s.endUnpermitted}),
 		Conditions: db.Conditions,
+		Diagnose:   db.EndingConditions,
 		Metrics:    []feature.Metrics{metrics(db)},
 	}
 }
@@ -57,7 +58,7 @@ func operation(id, method, path, summary string) huma.Operation {
 var (
 	roleCount = feature.Desc("csm_database_roles", "Cassandra roles that CSM owns, by state: pending, active or ending.", "cluster", "state")
 	drifted   = feature.Desc("csm_database_roles_drifted", "Owned roles that were changed outside CSM.", "cluster")
-	unknown   = feature.Desc("csm_database_unknown_logins", "Logins of a secured ring that wait for a confirmation, up to 40.", "cluster")
+	unknown   = feature.Desc("csm_database_unknown_logins", "Superusers and other logins that wait for a confirmation, up to 40 of each.", "cluster")
 	reachable = feature.Desc("csm_database_reachable", "1 if the latest survey could read the ring's roles.", "cluster")
 )
 
@@ -80,7 +81,7 @@ func metrics(db *database.Service) feature.Metrics {
 			feature.Gauge(to, roleCount, float64(counts.Active), c.Cluster, database.Active)
 			feature.Gauge(to, roleCount, float64(counts.Ending), c.Cluster, database.Ending)
 			feature.Gauge(to, drifted, float64(counts.Drifted), c.Cluster)
-			feature.Gauge(to, unknown, float64(len(c.Status.UnknownLogins)), c.Cluster)
+			feature.Gauge(to, unknown, float64(len(c.UnknownLogins())), c.Cluster)
 			feature.Gauge(to, reachable, up, c.Cluster)
 		}
 		return nil

@@ -20,7 +20,7 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("db", "Give applications and people access to Cassandra, and review it",
 		connect(a), grant(a), revoke(a), shell(a), observe(a), migrationcli.ChangePasswords(a),
-		status(a), check(a), accept(a), export(a), plan(a), apply(a), listRoles(a), access(a), review(a), disconnect(a))
+		who(a), status(a), check(a), accept(a), export(a), plan(a), apply(a), listRoles(a), access(a), review(a), disconnect(a))
 }
 
 // inCluster sets c to call do with the full name of the cluster that -c or the context names.
@@ -43,7 +43,7 @@ func status(a *cli.App) *cobra.Command {
 }
 
 func accept(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "accept ROLE...", Short: "Accept logins that a secured cluster had, and that CSM does not know", Args: cobra.MinimumNArgs(1),
+	c := &cobra.Command{Use: "accept ROLE...", Short: "Accept superusers and other logins that CSM does not know", Args: cobra.MinimumNArgs(1),
 		Long: "`csm db status` lists them. They keep their access either way; drop those that you do not know.\n" +
 			"If you have dropped CSM's superuser on purpose, its name accepts that.",
 		Example: "  csm db accept reporting -c prod-eu"}

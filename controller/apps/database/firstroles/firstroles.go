@@ -203,6 +203,12 @@ func (r *request) writeRoles(ctx context.Context) (covered []string, err error) 
 		}
 	}
 
+	if w := r.Superuser; w != nil {
+		if err := r.db.KnowSuperusers(ctx, r.Cluster, []string{w.Role}, r.Actor); err != nil {
+			return nil, err
+		}
+	}
+
 	for _, row := range p.rows {
 		if err := row.insert(ctx, r.conn, r.actual); err != nil {
 			return nil, err

@@ -42,6 +42,7 @@ var tables = map[string][]cqltest.Row{
 	"system_views.settings": {
 		{"name": []byte("authenticator"), "value": []byte("PasswordAuthenticator")},
 		{"name": []byte("roles_validity"), "value": []byte("2s")},
+		{"name": []byte("credentials_validity"), "value": []byte("2s")},
 		{"name": []byte("permissions_validity"), "value": []byte("2s")}},
 	"system_schema.keyspaces": {{"replication": cqltest.Pairs("class", "NetworkTopologyStrategy", "dc1", "1")}},
 	"system_schema.tables":    {{"table_name": []byte("roles")}},

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/crypto/bcrypt"
 
@@ -22,9 +21,6 @@ import (
 // EventUpdate is the audit event of Update.
 var EventUpdate = events.Type{Name: "database.set-logins", Severity: events.High, Security: true,
 	Doc: "CSM used a superuser to add the roles of applications, or to change passwords."}
-
-// defaultCredentialsValidity is how long a stock node takes a role's previous password, and refuses its new one.
-const defaultCredentialsValidity = 2 * time.Second
 
 // maxCost bounds the work for a hash that any client may have written. Each step doubles the time.
 const maxCost = 14
@@ -82,6 +78,12 @@ func Update(ctx context.Context, db *database.Service, cluster string, superuser
 		return err
 	}
 
+	// All of Change count, because an earlier request may have failed after its writes.
+	s.conn.Close()
+	if err := db.EndSessions(ctx, cluster, rolesOf(c.Change), actor); err != nil {
+		return err
+	}
+
 	for _, l := range c.Add {
 		if err := db.Redeclare(ctx, cluster, l.Role, actor); err != nil {
 			return err
@@ -90,7 +92,33 @@ func Update(ctx context.Context, db *database.Service, cluster string, superuser
 	if err := db.Survey(ctx, cluster); err != nil || len(c.Change) == 0 { // from now on, an earlier password is an old one
 		return err
 	}
-	return writer{db: db}.sleep(ctx, defaultCredentialsValidity)
+	return awaitPasswords(ctx, db, cluster, c.Change)
+}
+
+func rolesOf(logins []migration.RingLogin) (names []string) {
+	for _, l := range logins {
+		names = append(names, l.Role)
+	}
+	return names
+}
+
+// awaitPasswords waits for the end of the old sessions. One of them may have set a password of its own meanwhile.
+func awaitPasswords(ctx context.Context, db *database.Service, cluster string, changed []migration.RingLogin) error {
+	if err := db.AwaitSessions(ctx, cluster); err != nil {
+		return err
+	}
+
+	actual, err := db.ReadRing(ctx, cluster)
+	if err != nil {
+		return fmt.Errorf("read the roles again: %w", err)
+	}
+	for _, l := range changed {
+		if actual.Roles[l.Role].Superuser && !hasPassword(actual, l) {
+			return fault.New(fault.Conflict, "ring-refused", "another session has just replaced the new password of %q", l.Role).
+				Do("repeat the command")
+		}
+	}
+	return nil
 }
 
 func logInToUpdate(ctx context.Context, db *database.Service, cluster string, superuser *migration.RingLogin, actor string) (*session, error) {

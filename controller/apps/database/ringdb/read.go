@@ -39,11 +39,15 @@ func (c *Conn) Members(ctx context.Context) ([]Node, error) {
 	return members, err
 }
 
-// Sessions returns the roles that have an open session on the node.
-func (c *Conn) Sessions(ctx context.Context) (map[string]bool, error) {
+// Sessions returns the addresses and ports of the node's clients, by the role that they have logged in with.
+func (c *Conn) Sessions(ctx context.Context) (map[string][]string, error) {
 	var role string
-	open := map[string]bool{}
-	return open, c.scan(ctx, gocql.One, `SELECT username FROM system_views.clients`, func() { open[role] = true }, &role)
+	var address net.IP
+	var port int
+	open := map[string][]string{}
+	return open, c.scan(ctx, gocql.One, `SELECT username, address, port FROM system_views.clients`, func() {
+		open[role] = append(open[role], net.JoinHostPort(address.String(), strconv.Itoa(port)))
+	}, &role, &address, &port)
 }
 
 // Existing returns those of the named roles that the node can still find when it reloads its caches.
@@ -114,7 +118,7 @@ func (c *Conn) readViews(ctx context.Context, r *roles.Ring) error {
 
 func (c *Conn) newRing(s Settings) *roles.Ring {
 	return &roles.Ring{Manager: c.role, Version5: AtLeast(s.Version, 5, 0, 0), Authorizer: s.Enforces(), CacheTime: s.CacheTime,
-		TakesPasswords: s.Authenticator == "PasswordAuthenticator", Roles: map[string]roles.Actual{},
+		AllKeyspacesHasSystem: s.allKeyspacesHasSystem(), TakesPasswords: s.Authenticator == "PasswordAuthenticator", Roles: map[string]roles.Actual{},
 		Permissions: map[string]map[string][]string{}, Identities: map[string]string{}}
 }
 

@@ -23,6 +23,8 @@ type Settings struct {
 	// CacheTime is the longest time for which the node acts on a dropped role. The roles cache feeds the permissions
 	// cache, so it is the sum of their validities.
 	CacheTime time.Duration
+	// PasswordCacheTime is how long the node may take a password that was replaced.
+	PasswordCacheTime time.Duration
 	// ReadLevel is auth_read_consistency_level.
 	ReadLevel string
 	// LimitsDatacenters and LimitsNetworks are set if the node has the authorizer for that limit of roles.
@@ -31,6 +33,14 @@ type Settings struct {
 
 // Enforces reports whether the node checks the permissions in system_auth at each statement.
 func (s Settings) Enforces() bool { return s.Authorizer == "CassandraAuthorizer" }
+
+// allKeyspacesHasSystem reports whether the node lacks the fix of CVE-2025-23015.
+func (s Settings) allKeyspacesHasSystem() bool {
+	if AtLeast(s.Version, 5, 0, 0) {
+		return !AtLeast(s.Version, 5, 0, 3)
+	}
+	return !AtLeast(s.Version, 4, 1, 8)
+}
 
 // AtLeast reports whether a Cassandra version is the given one or newer.
 func AtLeast(version string, major, minor, patch int) bool {
@@ -51,7 +61,7 @@ func (c *Conn) Settings(ctx context.Context) (s Settings, err error) {
 
 	values, err := c.readSettings(ctx, "authenticator", "authenticator.class_name", "authorizer", "authorizer.class_name", "roles_validity",
 		"permissions_validity", "network_authorizer", "network_authorizer.class_name", "cidr_authorizer", "cidr_authorizer.class_name",
-		"auth_read_consistency_level")
+		"auth_read_consistency_level", "credentials_validity")
 	if err != nil {
 		return s, err
 	}
@@ -64,12 +74,13 @@ func (c *Conn) Settings(ctx context.Context) (s Settings, err error) {
 	s.LimitsDatacenters = class("network_authorizer", "") == "CassandraNetworkAuthorizer"
 	s.LimitsNetworks = class("cidr_authorizer", "") == "CassandraCIDRAuthorizer"
 	s.ReadLevel = values["auth_read_consistency_level"]
-	for _, key := range []string{"roles_validity", "permissions_validity"} {
+	for key, sum := range map[string]*time.Duration{"roles_validity": &s.CacheTime, "permissions_validity": &s.CacheTime,
+		"credentials_validity": &s.PasswordCacheTime} {
 		d, err := duration.Parse(values[key])
 		if err != nil {
 			return s, fault.Wrap(err, fault.Conflict, "unknown-setting", "cannot read %s of %s", key, c.Node.Address)
 		}
-		s.CacheTime += d
+		*sum += d
 	}
 	return s, nil
 }

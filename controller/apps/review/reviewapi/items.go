@@ -60,9 +60,13 @@ func (s api) itemRoutes() {
 	s.Dangerous(rest.Danger{Action: plan.Revoke, Describe: s.describeDecision}, "decideAccessReview")
 
 	op := operation("exportAccessReview", http.MethodGet, "/{accessReview}:export", "Export a review with all its decisions")
-	op.Responses = map[string]*huma.Response{"200": {Description: "the file, with the media type of its format",
-		Content: map[string]*huma.MediaType{"*/*": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}}}
+	op.Responses = fileResponse()
 	rest.Handle(s.API, op, "accessReview:export", s.export)
+}
+
+func fileResponse() map[string]*huma.Response {
+	return map[string]*huma.Response{"200": {Description: "the file, with the media type of its format",
+		Content: map[string]*huma.MediaType{"*/*": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}}}
 }
 
 // ownedOr returns a test for the logins that the caller owns, or for all if the caller holds the permission on the review.
@@ -100,6 +104,9 @@ func (s api) decidable(ctx context.Context, name string, d AccessDecision) (revi
 	case err != nil:
 	case !allowed(item.Login):
 		err = review.NoItem(d.Role)
+	case d.Decision == review.Revoke && item.Source == review.OfCSM:
+		err = fault.New(fault.Refused, "role-needed", "CSM has made the role %q, and the cluster needs it", d.Role).
+			Do("keep it; `csm db change-passwords` replaces the passwords of the passwords file")
 	case d.Decision == review.Keep && own:
 		err = fault.New(fault.Refused, "own-access", "you cannot keep your own access").Do("ask another owner or a security officer")
 	}
@@ -171,15 +178,16 @@ func table(items []review.AccessReviewItem) *document.ReportTable {
 		t.Columns = append(t.Columns, document.ReportColumn{Name: name})
 	}
 	join := func(list []string) string { return strings.Join(list, "; ") }
-	when := func(t time.Time) any {
-		if t.IsZero() {
-			return nil
-		}
-		return t
-	}
 	for _, i := range items {
-		t.Add(i.Role, i.Source, i.Holder, i.Owner, join(i.Identities), join(i.MemberOf), join(i.Access), when(i.SinceTime),
-			when(i.LastUseTime), cmp.Or(i.Decision, "undecided"), i.Decider, i.Comment, when(i.DecideTime), i.Outcome)
+		t.Add(i.Role, i.Source, i.Holder, i.Owner, join(i.Identities), join(i.MemberOf), join(i.Access), timeCell(i.SinceTime),
+			timeCell(i.LastUseTime), cmp.Or(i.Decision, "undecided"), i.Decider, i.Comment, timeCell(i.DecideTime), i.Outcome)
+	}
+	return t
+}
+
+func timeCell(t time.Time) any {
+	if t.IsZero() {
+		return nil
 	}
 	return t
 }

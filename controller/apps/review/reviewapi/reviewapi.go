@@ -27,6 +27,7 @@ var permissions = rest.Permissions{
 	"accessReview:decide":                    rest.SecurityOfficer | rest.Operator | rest.Developer,
 	"accessReview:create accessReview:close": rest.SecurityOfficer,
 	"accessReview:export":                    rest.SecurityOfficer | rest.Auditor,
+	askAccess:                                rest.SecurityOfficer | rest.Auditor | rest.Operator,
 }
 
 const defaultDue = 14 * 24 * time.Hour
@@ -47,6 +48,7 @@ func Feature(reviews review.Service) feature.Feature {
 		Routes: func(a *rest.API) {
 			api{a, reviews}.reviewRoutes()
 			api{a, reviews}.itemRoutes()
+			api{a, reviews}.questionRoutes()
 		},
 		Conditions: s.conditions,
 		Metrics:    []feature.Metrics{{Descs: []*prometheus.Desc{undecided}, Collect: s.collect}},

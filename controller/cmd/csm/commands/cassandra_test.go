@@ -127,7 +127,7 @@ func (c *cassandra) rows(table string) (rows []row) {
 			"partitioner": []byte("org.apache.cassandra.dht.Murmur3Partitioner")}}
 	case "system_views.settings":
 		for name, value := range map[string]string{"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer",
-			"roles_validity": "0ms", "permissions_validity": "0ms"} {
+			"roles_validity": "0ms", "permissions_validity": "0ms", "credentials_validity": "0ms"} {
 			rows = append(rows, row{"name": []byte(name), "value": []byte(value)})
 		}
 	case "system_schema.keyspaces":

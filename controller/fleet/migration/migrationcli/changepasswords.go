@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -38,7 +39,7 @@ func ChangePasswords(a *cli.App) *cobra.Command {
 	var x passwordChange
 	c := &cobra.Command{Use: "change-passwords", Short: "Replace the passwords that securing a cluster has created", Args: cobra.NoArgs,
 		Long: "The command changes the roles in the passwords file, and then that file. Applications that use their bundles notice nothing.\n" +
-			"A client that uses one of these passwords keeps its open sessions, and cannot log in again. After a failure, repeat the command.\n" +
+			"The agents close the sessions of the previous passwords, and no others. After a failure, repeat the command.\n" +
 			"If the file is lost, an administrator gets a new one, with new passwords for the superuser and for each --role.",
 		Example: "  csm db change-passwords -c prod-eu\n  csm db change-passwords -c prod-eu --role admin --passwords vault/prod-eu.json"}
 	flags := c.Flags()
@@ -66,9 +67,9 @@ func (x *passwordChange) run() error {
 		return err
 	}
 
-	err = x.Confirm(cli.Change{Verb: "change passwords on", Name: x.cluster, Effects: []string{
+	err = x.Confirm(cli.Change{Verb: "change passwords on", Name: x.cluster, Effects: append([]string{
 		"these roles get new passwords, which replace those in " + x.file + ": " + rolesOf(next),
-		"a client that uses one of these passwords, and no bundle, cannot log in again until it has the new one"}})
+		"a client that uses one of these passwords, and no bundle, loses its sessions, and needs the new one"}, x.describeSessions(next)...)})
 	if err != nil || x.DryRun {
 		return err
 	}
@@ -94,7 +95,37 @@ func (x *passwordChange) run() error {
 		return err
 	}
 	x.Say("changed the passwords of %s, and saved them in %s", rolesOf(next), x.file)
+	x.warnOfOldSessions()
 	return os.Remove(nextFile)
+}
+
+// describeSessions names the running clients that the change would cut off.
+func (x *passwordChange) describeSessions(changed []api.RingLogin) (lines []string) {
+	answer, _, err := cli.Get(x.Session, op.GetClusterAccess(x.cluster, op.GetClusterAccessQuery{}))
+	if err != nil { // no reason to keep a leaked password
+		return []string{"CSM cannot tell which sessions are open: " + fault.From(err).Message}
+	}
+
+	for _, e := range answer.Entries {
+		if e.Sessions > 0 && slices.ContainsFunc(changed, func(l api.RingLogin) bool { return l.Role == e.Login }) {
+			lines = append(lines, fmt.Sprintf("open sessions of %s that CSM closes: %d", e.Login, e.Sessions))
+		}
+	}
+	return lines
+}
+
+func (x *passwordChange) warnOfOldSessions() {
+	d, _, err := cli.Get(x.Session, op.GetDatabase(x.cluster))
+	if err != nil {
+		x.Say("CSM cannot tell whether the old sessions are closed: %v", err)
+		return
+	}
+
+	for _, c := range d.Conditions {
+		if c.Type == "old-sessions-open" {
+			x.Say("warning: %s; %s", c.Message, c.Remedy)
+		}
+	}
 }
 
 // hasChangedNothing reports whether the controllers have refused a request before its first write.

@@ -1435,6 +1435,33 @@ func GetCluster(name string) Request[api.Cluster] {
 	return request[api.Cluster]("GET", named(name, "", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
+// GetClusterAccessQuery holds the query parameters of GetClusterAccess.
+type GetClusterAccessQuery struct {
+	On          string `query:"on"`
+	Permission  string `query:"permission"`
+	Application string `query:"application"`
+	User        string `query:"user"`
+}
+
+// GetClusterAccess: List who can get into a cluster, by which port, and to what.
+func GetClusterAccess(name string, query GetClusterAccessQuery) Request[api.AccessAnswer] {
+	return request[api.AccessAnswer]("GET", named(name, "/access", "tenants/{tenant}/clusters/{cluster}"), nil, query)
+}
+
+// ExportClusterAccessQuery holds the query parameters of ExportClusterAccess.
+type ExportClusterAccessQuery struct {
+	On          string `query:"on"`
+	Permission  string `query:"permission"`
+	Application string `query:"application"`
+	User        string `query:"user"`
+	Format      string `query:"format"`
+}
+
+// ExportClusterAccess: Get that list as a report.
+func ExportClusterAccess(name string, query ExportClusterAccessQuery) Request[File] {
+	return request[File]("GET", named(name, "/access:export", "tenants/{tenant}/clusters/{cluster}"), nil, query)
+}
+
 // ListAccessRequests: List temporary access to a ring.
 func ListAccessRequests(name string) Request[Page[api.AccessRequest]] {
 	return request[Page[api.AccessRequest]]("GET", named(name, "/accessRequests", "tenants/{tenant}/clusters/{cluster}"), nil, nil)

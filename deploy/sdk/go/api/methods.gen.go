@@ -1374,6 +1374,16 @@ func (m Methods) GetCluster(ctx context.Context, tenant, cluster string, opts ..
 	return callJSON[Cluster](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s", tenant, cluster), nil, opts)
 }
 
+// GetClusterAccess: List who can get into a cluster, by which port, and to what. For option.Query: on, permission, application, user.
+func (m Methods) GetClusterAccess(ctx context.Context, tenant, cluster string, opts ...option.Option) (*AccessAnswer, error) {
+	return callJSON[AccessAnswer](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/access", tenant, cluster), nil, opts)
+}
+
+// ExportClusterAccess: Get that list as a report. For option.Query: on, permission, application, user, format.
+func (m Methods) ExportClusterAccess(ctx context.Context, tenant, cluster string, opts ...option.Option) ([]byte, error) {
+	return callFile(ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/access:export", tenant, cluster), nil, opts)
+}
+
 // ListAccessRequests: List temporary access to a ring.
 func (m Methods) ListAccessRequests(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[AccessRequest, error] {
 	return callPages[AccessRequest](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/accessRequests", tenant, cluster), nil, opts)

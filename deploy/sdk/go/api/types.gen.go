@@ -36,6 +36,13 @@ type AcceptedPort struct {
 	Time     time.Time `json:"time"`
 }
 
+type AccessAnswer struct {
+	Entries  []AccessLine    `json:"entries"`
+	ReadTime time.Time       `json:"readTime"` // of the oldest reading; at most 45 s ago, and after CSM's last change of a role
+	Title    string          `json:"title"`
+	Unknown  []UnknownAccess `json:"unknown,omitzero"` // what CSM could not read, so that entries may be missing
+}
+
 type AccessCheck struct {
 	Name       string `json:"name"` // full name of a resource, a collection or a scope
 	Permission string `json:"permission"`
@@ -58,6 +65,29 @@ type AccessExplanation struct {
 	Roles    []string         `json:"roles"`            // the built-in roles that have the permission
 	Subject  string           `json:"subject"`
 	Within   []string         `json:"within,omitzero"` // if not allowed: the scopes of the same tenant or cluster in which the permission holds
+}
+
+type AccessHolder struct {
+	Bundle string `json:"bundle,omitzero"` // ID of the bundle that has the login
+	Kind   string `json:"kind"`            // (known values: person, application, node, nodes, csm, passwords-file, hosts, certificates, anyone, unknown)
+	Name   string `json:"name,omitzero"`   // a person's subject, or the ID of an application or a node
+	Owner  string `json:"owner,omitzero"`  // the subject that answers for it
+}
+
+type AccessLine struct {
+	Cluster       string        `json:"cluster"`
+	HasEnded      bool          `json:"hasEnded,omitzero"` // CSM was told to end it, and has not seen it fail yet
+	HasPassword   bool          `json:"hasPassword,omitzero"`
+	Holder        AccessHolder  `json:"holder"`
+	HolderText    string        `json:"holderText"`
+	Identities    []string      `json:"identities,omitzero"`    // of the certificates that log in as the role
+	LastLoginTime time.Time     `json:"lastLoginTime,omitzero"` // or the last open session, to within five minutes
+	Login         string        `json:"login,omitzero"`         // absent if the port asks for none
+	OldSessions   int64         `json:"oldSessions,omitzero"`   // those that an earlier password opened
+	Port          string        `json:"port"`                   // (known values: cql, internode, jmx, other)
+	Rights        []AccessRight `json:"rights"`
+	RightsText    []string      `json:"rightsText"`
+	Sessions      int64         `json:"sessions,omitzero"` // open connections
 }
 
 type AccessRequest struct {
@@ -118,7 +148,15 @@ type AccessReviewItem struct {
 	Owner       string    `json:"owner,omitzero"`   // subject that decides
 	Role        string    `json:"role"`
 	SinceTime   time.Time `json:"sinceTime,omitzero"` // when CSM created or took over the role; Cassandra records no such time
-	Source      string    `json:"source"`             // foreign: CSM does not own the role (known values: file, group, api, bundle, shell, foreign)
+	Source      string    `json:"source"`             // csm: the cluster or CSM needs it; foreign: not CSM's (known values: file, group, api, bundle, shell, csm, foreign)
+}
+
+type AccessRight struct {
+	By          string   `json:"by"`                   // takeover: it can give itself the last role of through (known values: grant, superuser, unchecked, takeover, cached)
+	IsPart      bool     `json:"isPart,omitzero"`      // it covers only a part of what was asked for
+	Permissions []string `json:"permissions,omitzero"` // of a grant
+	Resource    string   `json:"resource,omitzero"`    // of a grant, as Cassandra names it
+	Through     []string `json:"through,omitzero"`     // the chain of memberships; the last role has the right
 }
 
 type ACMEAccount struct {
@@ -4743,6 +4781,12 @@ type TrustRuleBody struct {
 type TrustRuleRole struct {
 	Role  string `json:"role"`
 	Scope string `json:"scope"`
+}
+
+type UnknownAccess struct {
+	Cluster string `json:"cluster"`
+	Detail  string `json:"detail"`
+	What    string `json:"what"` // (known values: roles, sessions, ports)
 }
 
 type UnknownLogin struct {

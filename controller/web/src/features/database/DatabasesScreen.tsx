@@ -6,16 +6,22 @@ import { useHolds } from '@/session/permissions'
 import { lastId } from '@/text/names'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
+import { NameLink } from '@/ui/NameLink'
 import { Page, Section } from '@/ui/Page'
 import { ClusterLinks } from './cluster'
 
 export default function DatabasesScreen() {
   const tenant = useTenant()
   const listsClusters = useHolds(tenant)(api.listClusters)
+  const seesAccess = useHolds(tenant)(api.getClusterAccess)
   const clusters = useList(api.listClusters, tenant, { enabled: listsClusters })
   const [{ cluster = '' }, setFilters] = useFilters()
   return (
-    <Page title="Database access" description="Cassandra roles, temporary access and access reviews of each cluster.">
+    <Page
+      title="Database access"
+      description="Cassandra roles, temporary access and access reviews of each cluster."
+      actions={seesAccess && <NameLink name={`${tenant}/clusters/-/access`}>Who can get into any cluster</NameLink>}
+    >
       <Section>
         {listsClusters ? (
           <ListTable

@@ -35,6 +35,7 @@ function Decide({ item, decision, open }: { item: Item; decision: 'keep' | 'revo
   const name = useScreenName()
   const cluster = useCluster()
   const label = decision === 'keep' ? 'Keep' : 'Revoke'
+  const isNeeded = decision === 'revoke' && item.source === 'csm'
   return (
     <Action
       operation={api.decideAccessReview}
@@ -43,7 +44,7 @@ function Decide({ item, decision, open }: { item: Item; decision: 'keep' | 'revo
       title={`${label} ${item.role}`}
       small
       danger={decision === 'revoke'}
-      hidden={!open || item.decision === decision || item.decision === 'revoke'}
+      hidden={!open || item.decision === decision || item.decision === 'revoke' || isNeeded}
       fields={[optionalReasonField]}
       body={({ reason }) => ({ role: item.role, decision, comment: reason })}
       command={({ reason }) => cluster.command('review', decision, lastId(name), item.role, ['--reason', reason])}

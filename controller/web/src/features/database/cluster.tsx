@@ -21,8 +21,10 @@ export function useCluster() {
 /** Links to the screens of one cluster. */
 export function ClusterLinks({ cluster }: { cluster: string }) {
   const seesRoles = useCan(api.getDatabase, cluster)
+  const seesAccess = useCan(api.getClusterAccess, cluster)
   return (
     <Group gap="md" component="span">
+      {seesAccess && <NameLink name={`${cluster}/access`}>Who can get in</NameLink>}
       {seesRoles && <NameLink name={`${cluster}/database`}>Roles</NameLink>}
       <NameLink name={`${cluster}/accessRequests`}>Temporary access</NameLink>
       <NameLink name={`${cluster}/accessReviews`}>Reviews</NameLink>

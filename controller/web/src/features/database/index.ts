@@ -5,6 +5,7 @@ const cluster = '/tenants/$tenant/clusters/$cluster'
 export const database: Feature = {
   screens: {
     '/tenants/$tenant/databases': () => import('./DatabasesScreen'),
+    [`${cluster}/access`]: () => import('./WhoScreen'),
     [`${cluster}/database`]: () => import('./DatabaseScreen'),
     [`${cluster}/databaseRoles/$role`]: () => import('./RoleScreen'),
     [`${cluster}/accessRequests`]: () => import('./RequestsScreen'),
