@@ -18,9 +18,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// jmxLoginsEvery is how long a new login to JMX can take to work, and a revoked one to end.
-const jmxLoginsEvery = 30 * time.Second
-
 var (
 	// jmxWord has no character that a password file reads as a separator, a comment or an escape.
 	jmxWord      = regexp.MustCompile(`^\w+$`)
@@ -65,7 +62,7 @@ func (l *jmxLogins) update(ctx context.Context) error {
 	if err != nil && !isMissing {
 		return err
 	}
-	if !isMissing && l.o.Clock.Since(l.asked) < jmxLoginsEvery {
+	if !isMissing && l.o.Clock.Since(l.asked) < tlschange.JMXLoginsEvery {
 		return nil
 	}
 

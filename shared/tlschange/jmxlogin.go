@@ -3,6 +3,7 @@ package tlschange
 import (
 	"path"
 	"strings"
+	"time"
 )
 
 // The stages for the tools around a cluster. Neither is a protection, but an agent reports its obstacles as for one.
@@ -10,6 +11,9 @@ const (
 	JMXLogin    = "jmx-login"
 	RestorePort = "restore-port"
 )
+
+// JMXLoginsEvery is how often an agent asks which logins JMX must accept.
+const JMXLoginsEvery = 30 * time.Second
 
 // JMXLoginFile is the password file of JMX, in the node's folder for new stores. The agent writes it, and logs in as JMXAgentUser.
 const JMXLoginFile, JMXAgentUser = "csm-jmxremote.password", "csm"

@@ -171,7 +171,7 @@ func proofsOf(r Role, observations []observation, redrop error) (p Progress) {
 		case seen.err != nil:
 			why = describe(seen.err)
 		default:
-			proof.EndTime = seen.forgets
+			proof.EndTime = seen.forgets.Add(r.jmxDelay())
 		}
 		if p.Proofs = append(p.Proofs, proof); why != "" {
 			waiting, cause = append(waiting, proof.Node+" in "+proof.Datacenter), cmp.Or(cause, why)

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // A bundle's login to JMX is part of its role, so the two begin, expire and are revoked together.
@@ -21,6 +23,14 @@ func jmxSealedFor(cluster, role string) string { return RoleName(cluster, role) 
 
 // MayUseJMX reports whether the role has a login to JMX.
 func (r Role) MayUseJMX() bool { return len(r.desired.SealedJMX) > 0 }
+
+// jmxDelay is how much longer than in Cassandra's caches the role can live on in the password files of JMX.
+func (r Role) jmxDelay() time.Duration {
+	if !r.MayUseJMX() {
+		return 0
+	}
+	return tlschange.JMXLoginsEvery + 5*time.Second // the agent also waits for its next tick
+}
 
 func (s *Service) jmxRoles(ctx context.Context, cluster string) ([]Role, error) {
 	return s.roles(ctx, `cluster = ? AND source = 'bundle' AND state IN ('pending', 'active')

@@ -59,29 +59,18 @@ func (c Cluster) Ask(q Question) []AccessEntry {
 	s := c.newSearch(q)
 
 	entries := []AccessEntry{}
-	for _, name := range s.names {
+	for _, name := range slices.Concat(s.names, c.droppedLogins()) {
 		l := c.Logins[name]
 		l.Holder.Kind = cmp.Or(l.Holder.Kind, UnknownHolder)
 		if !isWanted(l.Holder) {
 			continue
 		}
 
-		if c.canUse(name) {
-			e := AccessEntry{Port: CQL, Login: name, Holder: l.Holder, HasPassword: c.ByName[name].PasswordHash != "", Identities: c.Identities[name],
-				Rights: s.rightsOf(name), Sessions: l.Sessions, OldSessions: l.OldSessions, HasEnded: l.HasEnded, LastLoginTime: l.LastLogin}
-			if len(e.Rights) > 0 || q.Resource == "" {
-				entries = append(entries, e)
-			}
+		if e, getsIn := s.entryOf(name, l); getsIn {
+			entries = append(entries, e)
 		}
 		if l.HasJMX {
 			entries = append(entries, AccessEntry{Port: JMX, Login: name, Holder: l.Holder, HasPassword: true, Rights: everything, HasEnded: l.HasEnded})
-		}
-	}
-
-	for _, name := range c.droppedLogins() {
-		if l := c.Logins[name]; isWanted(l.Holder) {
-			entries = append(entries, AccessEntry{Port: CQL, Login: name, Holder: l.Holder, Rights: []AccessRight{{By: Cached}},
-				Sessions: l.Sessions, HasEnded: true, LastLoginTime: l.LastLogin})
 		}
 	}
 
@@ -138,6 +127,23 @@ func (c Cluster) newSearch(q Question) *search {
 		slices.SortFunc(s.matches[role], func(a, b AccessRight) int { return strings.Compare(a.Resource, b.Resource) })
 	}
 	return s
+}
+
+// entryOf returns the entry of a role on the CQL port.
+func (s *search) entryOf(name string, l Login) (_ AccessEntry, getsIn bool) {
+	role, exists := s.ByName[name]
+	e := AccessEntry{Port: CQL, Login: name, Holder: l.Holder, HasPassword: role.PasswordHash != "", Identities: s.Identities[name],
+		Sessions: l.Sessions, OldSessions: l.OldSessions, HasEnded: l.HasEnded, LastLoginTime: l.LastLogin}
+
+	if !exists {
+		e.Rights = []AccessRight{{By: Cached}}
+		return e, true
+	}
+	if !s.canUse(name) {
+		return e, false
+	}
+	e.Rights = s.rightsOf(name)
+	return e, len(e.Rights) > 0 || s.Resource == ""
 }
 
 // checkedResource returns the resource on which Cassandra looks for the permission of a question.
