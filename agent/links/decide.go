@@ -126,7 +126,7 @@ func Decide(v View) Action {
 	switch v.Orders.Method {
 	case Redial:
 		return redial(v)
-	case Sweep:
+	case Sweep, Evict:
 		return sweep(v)
 	}
 	peer := Peers(m.Old)[0]
@@ -157,7 +157,7 @@ func comeBack(v View, c Cut) Action {
 			fmt.Sprintf("%d connections with %s are still there after they were ended: %s", len(left), left[0].Peer(), left[0])}}
 	case isLate:
 		return Action{Step: Finish, Reason: Reason{ResultNotBack, fmt.Sprintf("%s did not come back within %s: %s", c.Peer, BackFor, missing)}}
-	case c.Method == Sweep:
+	case c.Method == Sweep, c.Method == Evict:
 		return Action{Step: Wait, Reason: Reason{"closing", "the closed connections deliver their last messages"}, Again: v.Now.Add(lookBack)}
 	}
 
@@ -171,7 +171,7 @@ func comeBack(v View, c Cut) Action {
 // missingReturn says what a cut still waits for, or returns "". Peer by peer, that is a new connection in each direction that was closed.
 func missingReturn(v View, c Cut) string {
 	switch c.Method {
-	case Sweep:
+	case Sweep, Evict:
 		return ""
 	case Redial:
 		return missingRedial(v, c)

@@ -14,6 +14,7 @@ const (
 	PeerByPeer = agentv1.LinkMethod_LINK_METHOD_UNSPECIFIED
 	Redial     = agentv1.LinkMethod_LINK_METHOD_REDIAL
 	Sweep      = agentv1.LinkMethod_LINK_METHOD_SWEEP
+	Evict      = agentv1.LinkMethod_LINK_METHOD_EVICT
 )
 
 const (
@@ -28,7 +29,7 @@ const (
 // Orders say which connections a request closes. The zero value closes all old ones, peer by peer.
 type Orders struct {
 	Method agentv1.LinkMethod
-	// Groups are peers to redial, or racks to sweep. A peer's first address is the one that gossip knows.
+	// Groups are peers to redial, racks to sweep, or the addresses that an eviction spares. A peer's first address is the one that gossip knows.
 	Groups [][]netip.Addr
 	// Urgent requests do not wait for streams.
 	Urgent bool
@@ -71,6 +72,8 @@ func (v View) whyFinished() string {
 		return "Cassandra has dialled a peer in each data centre with its new certificate"
 	case v.Orders.Method == Sweep && len(v.nextSweep()) == 0:
 		return "no old connection with these racks is left"
+	case v.Orders.Method == Evict && len(v.nextSweep()) == 0:
+		return "no old connection with a non-member is left"
 	}
 	return ""
 }
@@ -103,13 +106,10 @@ func sweep(v View) Action {
 		Reason: Reason{"sweep", fmt.Sprintf("the agent closes %d old connections at once", len(all))}}
 }
 
-// nextSweep returns the old connections of the first group that has any.
+// nextSweep returns the old connections of the first group that has any. An eviction takes those of no group.
 func (v View) nextSweep() (all []Link) {
-	if len(v.Orders.Groups) == 0 {
-		for _, o := range v.Memory.Old {
-			all = append(all, o.Link)
-		}
-		return all
+	if v.Orders.Method == Evict || len(v.Orders.Groups) == 0 {
+		return v.oldExcept(slices.Concat(v.Orders.Groups...))
 	}
 
 	byPeer := map[netip.Addr][]Link{}
@@ -123,6 +123,20 @@ func (v View) nextSweep() (all []Link) {
 		}
 		if len(all) > 0 {
 			break
+		}
+	}
+	return all
+}
+
+func (v View) oldExcept(spared []netip.Addr) (all []Link) {
+	isSpared := make(map[netip.Addr]bool, len(spared))
+	for _, address := range spared {
+		isSpared[address] = true
+	}
+
+	for _, o := range v.Memory.Old {
+		if !isSpared[o.Peer()] {
+			all = append(all, o.Link)
 		}
 	}
 	return all

@@ -117,6 +117,20 @@ func TestASweepTakesOneRackAtATimeAndAwaitsNoRedial(t *testing.T) {
 	})
 }
 
+func TestAnEvictionClosesOnlyTheLinksOfOtherAddresses(t *testing.T) {
+	stranger := []links.Link{in(4, 5), out(4, 6)}
+	checkOrders(t, links.Orders{Method: links.Evict, Groups: [][]netip.Addr{peers(2), peers(3)}}, map[string]orderCase{
+		"a stranger":        {func(*links.View) {}, links.CloseLinks, "sweep", stranger},
+		"Cassandra streams": {func(v *links.View) { v.Busy, v.Asked = links.Reason{Code: "streaming"}, v.Now }, links.Wait, "streaming", nil},
+		"the stranger is not awaited": {func(v *links.View) {
+			v.Memory.Cut, v.Present = &links.Cut{Request: 5, Method: links.Evict, Links: stranger, At: v.Now}, v.Present[:4]
+		}, links.PeerReconnected, "back", nil},
+		"only members, on a host that cannot close any": {func(v *links.View) {
+			v.Memory.Old, v.Uncuttable = v.Memory.Old[:4], links.ErrUncuttable("a pod")
+		}, links.Finish, "done", nil},
+	})
+}
+
 func TestPeerByPeerCallsAPeerThatStaysQuiet(t *testing.T) {
 	closed := func(ago time.Duration) func(*links.View) {
 		return func(v *links.View) {

@@ -156,9 +156,15 @@ func (f *Fleet) ResumeMachine(ctx context.Context, node, keep, reason, actor str
 	return err
 }
 
-// Revoke permanently revokes an agent's identity, so the host has to join again. The node's certificates stay valid.
+// Revoke permanently revokes an agent's identity, so the host has to join again. The rest of its access follows from removal.End.
 func (f *Fleet) Revoke(ctx context.Context, node, reason, actor string) error {
 	return f.setState(ctx, node, record.Revoked, reason, actor)
+}
+
+// RecordTheft stores an end that only the ledger knows.
+func (f *Fleet) RecordTheft(ctx context.Context, e removal.End) error {
+	_, err := f.propose(ctx, e.Node, "system", "", &clusterv1.RecordNodeTheft{Node: e.Node, Incarnation: e.Incarnation, RevokedMs: e.Time.UnixMilli()})
+	return err
 }
 
 func (f *Fleet) setState(ctx context.Context, node, to, reason, actor string) error {
@@ -190,6 +196,9 @@ func applySetAgentState(a *state.Apply, c *clusterv1.SetAgentState) (*clusterv1.
 	}
 	if n.Agent.State == c.State && c.Keep == "" {
 		return &clusterv1.Empty{}, nil
+	}
+	if c.State == record.Revoked {
+		return &clusterv1.Empty{}, revokeAgent(a, n, removal.Removed, c.Reason)
 	}
 	if err := setAgent(a, n, c.State, c.Reason); err != nil || c.State != record.Active {
 		return &clusterv1.Empty{}, err
@@ -229,7 +238,14 @@ func setAgent(a *state.Apply, n record.Node, to, reason string) error {
 	return nil
 }
 
-// EndIdentity revokes the identity of a node's agent, unless it is already revoked.
+func revokeAgent(a *state.Apply, n record.Node, cause removal.Cause, reason string) error {
+	if err := setAgent(a, n, record.Revoked, reason); err != nil {
+		return err
+	}
+	return removal.RecordEnd(a, removal.End{Node: n.Name, Incarnation: n.Incarnation, Cause: cause, Time: a.Now})
+}
+
+// EndIdentity revokes the agent of a node whose host is replaced, unless it is already revoked.
 func EndIdentity(a *state.Apply, node, reason string) error {
 	n, err := record.ReadNode(a, node)
 	if err != nil || n.Agent.State == record.Revoked {
@@ -238,7 +254,7 @@ func EndIdentity(a *state.Apply, node, reason string) error {
 	if err := restriction.Suspension.Lift(a, node); err != nil {
 		return err
 	}
-	return setAgent(a, n, record.Revoked, reason)
+	return revokeAgent(a, n, removal.Replaced, reason)
 }
 
 func applyAgentConnected(a *state.Apply, c *clusterv1.AgentConnected) (*clusterv1.AgentReportedReply, error) {

@@ -142,6 +142,7 @@ var tenantData = []state.TenantData{
 		Tables: "port_proofs.node link_wishes.node freezes.scope freeze_alarms.scope", Since: state.ThoroughDeletion},
 	{Readable: "The addresses of the peers whose connections a node closes", Tables: "link_orders.node", Since: ring.SchemaLinkStages},
 	{Readable: "Hashes of the nodes' lists of clients", Tables: "client_lists.node", Since: ring.SchemaChanges},
+	{Readable: "When nodes were removed, replaced or stolen", Tables: "node_ends.node"},
 	{Readable: "The settings of clusters", Tables: "clusters", Kept: "a cluster prevents the deletion"},
 	{Readable: "Agents: identities, addresses, and the keys with which they joined",
 		Tables: "agents agent_copies possessions node_token_uses join_challenges", Kept: "a revoked identity must stay revoked"},

@@ -40,6 +40,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: ring.SchemaLinkStages, SQL: ring.LinkStagesSchema, Opens: "rotations that close only the connections that they must, side by side"},
 			{Number: ring.SchemaChanges, SQL: ring.ClientListsSchema, Opens: "reports and restarts whose cost does not grow with the ring"},
 			{Number: ring.SchemaRepairs, Opens: "renewals, rotations and restarts on a ring that always repairs"},
+			removal.EndsTable,
 		},
 		Alterations: []state.Alteration{
 			{Number: move.SchemaParallelAfterAbsence, Opens: "a ring that was off for months renews its nodes side by side"},
@@ -48,6 +49,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: enrolment.SchemaKeepProofs, Opens: "agents that join again while their Cassandra runs do not hold up rotations"},
 			{Number: schemaUpdateCluster, Opens: "changing a cluster's Cassandra name and region (csm cluster update)"},
 			{Number: removal.SchemaRecount, Opens: "a proposal to remove a node that was turned off right after it left the ring"},
+			removal.EarlierEnds,
 		},
 		TenantData: tenantData,
 		Commands: func(r *state.Registry) {
@@ -70,6 +72,7 @@ func Module(asked ...move.Gates) state.Module {
 			state.Handle(r, applyAskHealth)
 			state.HandleSince(r, schemaForget, g.applyForget)
 			state.HandleSince(r, schemaUpdateCluster, applyUpdateCluster)
+			state.HandleSince(r, state.Release13, removal.ApplyRecordTheft)
 			r.Audit(&clusterv1.UpdateCluster{}, ClusterUpdated)
 			trust.RegisterCommands(r)
 		},

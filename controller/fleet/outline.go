@@ -21,8 +21,8 @@ type Outline struct {
 	Name, Liveness     string
 	Connected, Running bool
 	Conditions         []Condition
-	// Removed is true once the agent is revoked.
-	Removed bool
+	// Removed is true once the agent is revoked, and Pending until one has joined.
+	Removed, Pending bool
 	// Stores and Frozen are empty if the cluster was released or the agent revoked, because no agent reports them any more.
 	Stores []StoreOutline
 	Frozen *freeze.Freeze
@@ -40,6 +40,7 @@ func (n Node) expectsAgent() bool { return n.lifecycle.Released == 0 && n.State 
 
 func outlineOf(n Node, now time.Time) Outline {
 	o := Outline{Name: n.Name, Liveness: n.Liveness, Connected: n.Agent.Connected, Running: n.Instance.Running, Conditions: n.Conditions}
+	o.Pending = n.State == record.Pending
 	if !n.expectsAgent() {
 		o.Removed = n.State == record.Revoked
 		return o

@@ -116,7 +116,7 @@ func (s Services) fleet() feature.Feature {
 	reports.Fleet = assess.NodesWithRoles{Nodes: s.Fleet, Roles: s.Database.SummarizeRoles}
 
 	return fleetapi.Feature(fleetapi.Deps{Env: s.Env, Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations,
-		Readiness: reports, Expiries: s.CAUsage.Expiries, CapToken: s.Logins.CapToken})
+		Issuance: s.Issuance, Readiness: reports, Expiries: s.CAUsage.Expiries, CapToken: s.Logins.CapToken})
 }
 
 func (s Services) gateways() feature.Feature {

@@ -15231,6 +15231,17 @@ components:
       required:
         - line
       type: object
+    RemoveBody:
+      additionalProperties: false
+      properties:
+        reason:
+          description: for the audit entry
+          maxLength: 1024
+          type: string
+        stolen:
+          description: 'its disk or keys may be in other hands: revoke its certificates and join tokens, and replace the peer CA at once'
+          type: boolean
+      type: object
     RemoveControllerRequest:
       additionalProperties: false
       properties:
@@ -17215,6 +17226,9 @@ components:
           type: string
         authorityBefore:
           type: string
+        automatic:
+          description: CSM started it to shut out former nodes; it retires by itself
+          type: boolean
         closesLinks:
           description: CSM is closing the old internode connections
           type: boolean
@@ -38195,6 +38209,7 @@ paths:
       x-csm-permission: node:rejoin
   /v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}:remove:
     post:
+      description: Files on the node stay. It can only join again with a rejoin token. Repeating the request is safe.
       operationId: removeNode
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -38204,13 +38219,14 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
             example: {}
             schema:
-              $ref: '#/components/schemas/ReasonBody'
+              $ref: '#/components/schemas/RemoveBody'
         required: true
       responses:
         "200":
@@ -38251,7 +38267,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: 'Remove a node: revoke its agent''s identity; files on the node stay, and it can only join again with a rejoin token'
+      summary: Remove a node, and end its access to the cluster
       tags:
         - nodes
       x-csm-permission: node:remove
@@ -38310,7 +38326,7 @@ paths:
       x-csm-permission: node:renew
   /v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}:replace:
     post:
-      description: Names, where given, become those of the new host. The certificates of the old host stay valid until they expire or are revoked.
+      description: Names, where given, become those of the new host. The old host loses its access as after a removal.
       operationId: replaceNode
       parameters:
         - $ref: '#/components/parameters/tenant'

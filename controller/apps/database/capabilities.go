@@ -125,7 +125,7 @@ func judge(nodes []nodeSettings) (c Capabilities, err error) {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("access ends up to %s late; lower roles_validity and permissions_validity", c.EndsWithin))
 	}
 	if c.Partial = len(silent) > 0; c.Partial {
-		c.Warnings = append(c.Warnings, "the end of access cannot be proved until these nodes answer: "+firstFew(silent))
+		c.Warnings = append(c.Warnings, "these nodes are down or unreachable, so CSM cannot check their logins: "+firstFew(silent))
 	}
 	return c, nil
 }

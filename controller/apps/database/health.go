@@ -54,6 +54,7 @@ func (s *Service) Conditions(ctx context.Context) (out []health.Condition, err e
 	for _, c := range connections {
 		own := counts[c.Cluster]
 		out = append(out, slices.Concat(c.Conditions(own), c.defaultPasswordConditions(), c.revivedConditions(own))...)
+		out = append(out, s.agentsPasswordConditions(c.Cluster)...)
 	}
 	return out, err
 }

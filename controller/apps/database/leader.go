@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
@@ -160,6 +161,8 @@ func (s *Service) Loops() []feature.Loop {
 	return []feature.Loop{
 		{Name: "update database roles", AfterRestore: feature.Live, Leader: true, ByTenant: true, Every: 2 * time.Second,
 			Wake: []string{workSignal}, Run: s.lead},
+		{Name: "change the agents' password", AfterRestore: feature.Held, Leader: true, ByTenant: true, Every: retryAfter, Rest: time.Second,
+			Wake: []string{removal.EndSignal}, Run: s.ChangeAgentPasswords},
 		{Name: "close idle CQL sessions", AfterRestore: feature.Local, Run: s.closeIdle},
 	}
 }

@@ -56,6 +56,8 @@ type Service struct {
 	paces sync.Map
 	// replicaProgress holds a replicaProgress for each secured cluster.
 	replicaProgress sync.Map
+	// agentsChecks holds an agentsCheck for each cluster with an ended node.
+	agentsChecks sync.Map
 }
 
 // New returns the service. It opens no connection.

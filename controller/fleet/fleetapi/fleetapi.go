@@ -13,6 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -23,6 +25,7 @@ type Deps struct {
 	Env       feature.Env
 	Fleet     *fleet.Fleet
 	Joining   *joining.Joining
+	Issuance  *issuance.Issuance
 	Rollouts  *rollout.Rollouts
 	Rotations *rotation.Rotations
 	Readiness readiness.Sources
@@ -43,6 +46,8 @@ func Feature(d Deps) feature.Feature {
 		Events:      []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated, trust.Released},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
 		Loops: []feature.Loop{d.replaceCompromisedLoop(),
+			{Name: "record stolen keys of nodes", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
+				Wake: []string{ledger.CompromiseSignal}, Run: d.recordThefts},
 			{Name: "tell what expires under a freeze", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
 				Run: d.Fleet.WatchFreezes}}}
 }

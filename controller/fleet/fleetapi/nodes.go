@@ -92,9 +92,7 @@ func (s *api) nodes() {
 	s.resumeNode()
 	s.nodeTokens()
 	s.forgetRoutes()
-	s.nodeVerb("removeNode", "remove",
-		"Remove a node: revoke its agent's identity; files on the node stay, and it can only join again with a rejoin token",
-		s.Fleet.Revoke)
+	s.removeNode()
 	s.nodeFreeze("freezeNode", "freeze", "Stop all changes on a node", func(ctx context.Context, node string, w rest.Why) error {
 		return s.Fleet.Freeze(ctx, node, w.Reason, w.Until, rest.Actor(ctx))
 	})

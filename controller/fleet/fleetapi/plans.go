@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -46,8 +47,7 @@ func (s *api) plans() {
 	s.Dangerous(rest.Danger{Grave: true, Effects: forget, Describe: rest.Versioned(s.clusterETag)}, "forgetCluster")
 	s.Dangerous(rest.Danger{Effects: []string{"the controllers disconnect its agent and refuse its claims"}, Describe: ofNode},
 		"suspendNode")
-	s.Dangerous(rest.Danger{Grave: true, Effects: []string{"the node can only return with a token made with --rejoin"},
-		Describe: ofNode}, "removeNode")
+	s.Dangerous(rest.Danger{Grave: true, Action: plan.Revoke, Describe: s.describeRemove}, "removeNode")
 	s.Dangerous(rest.Danger{Describe: s.describeResume}, "resumeNode")
 	s.Dangerous(rest.Danger{Verb: "set-names", Action: plan.AddNode, Describe: s.describeNames}, "setNodeNames")
 	s.Dangerous(rest.Danger{Grave: true, Action: plan.AddNode, Secret: true, Describe: s.describeReplace}, "replaceNode")
@@ -99,7 +99,11 @@ func (s *api) clusterETag(ctx context.Context, name string) (string, error) {
 func listNames(dns, ips []string) string { return strings.Join(slices.Concat(dns, ips), ", ") }
 
 func (s *api) describeResume(ctx context.Context, c *rest.Call, p *plan.Plan) (err error) {
-	p.Add("its agent may connect and claim changes again")
+	if err := s.refuseStolenIdentity(ctx, c.Name); err != nil {
+		return err
+	}
+
+	p.Add("its agent may connect and claim changes again, and so may a copy of its disk")
 	keep := rest.BodyOf[ResumeBody](c).Keep
 	if keep != "" {
 		p.Add("only machine %s is accepted; the other one is refused", keep)
@@ -120,10 +124,14 @@ func (s *api) describeNames(ctx context.Context, c *rest.Call, p *plan.Plan) err
 
 func (s *api) describeReplace(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	n, err := s.Fleet.GetNode(ctx, c.Name)
+	if err != nil {
+		return err
+	}
+
 	b := rest.BodyOf[ReplaceBody](c)
 	names := listNames(b.DNS, b.IPs)
 	p.Version = nodeOf(n).ETag + names
-	p.Add("the identity of incarnation %d ends now; its certificates stay valid until they expire or are revoked", n.Incarnation)
+	p.Add("the agent of the old host is refused from now on")
 	if names != "" {
 		p.Add("names now:  %s", listNames(n.Names.DNS, n.Names.IPs))
 		p.Add("names then: %s", names)
@@ -132,7 +140,7 @@ func (s *api) describeReplace(ctx context.Context, c *rest.Call, p *plan.Plan) e
 	if b.TTL != "" {
 		p.Add("token lifetime: %s", b.TTL)
 	}
-	return err
+	return s.describeEnd(ctx, n, removal.Replaced, p)
 }
 
 // describeStores sets the version of a cluster's plan, and calls describe for each store of its nodes.

@@ -42,7 +42,11 @@ func (s *api) resumeNode() {
 			rest.Created
 			Body ResumeBody
 		}) (*rest.One[Node], error) {
-			var err error
+			err := s.refuseStolenIdentity(ctx, in.name())
+			if err != nil {
+				return nil, err
+			}
+
 			if in.Body.Keep == "" {
 				err = s.Fleet.Resume(ctx, in.name(), in.Body.Reason, rest.Actor(ctx))
 			} else {
@@ -60,7 +64,7 @@ func (s *api) nodeTokens() {
 	const base = "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}"
 	rest.Handle(s.API, huma.Operation{OperationID: "replaceNode", Method: http.MethodPost, Path: base + ":replace", Tags: []string{"nodes"},
 		Summary:     "Replace a lost host: revoke its identity now, and create a join token for the new host",
-		Description: "Names, where given, become those of the new host. The certificates of the old host stay valid until they expire or are revoked."},
+		Description: "Names, where given, become those of the new host. The old host loses its access as after a removal."},
 		"node:replace",
 		func(ctx context.Context, in *struct {
 			NodePath

@@ -24,9 +24,9 @@ func Node(a *cli.App) *cobra.Command {
 	c := cli.Group("node", "Nodes: renew, replace, remove; join requests; push over SSH",
 		nodeList(a), nodeGet(a), nodeApprove(a), nodeRenew(a), nodeCycleLinks(a),
 		nodeSetNames(a), nodeMoves(a),
-		nodeVerb(a, op.SuspendNode, "suspend", "Suspend a node's agent until `resume`; files on the node stay", "--yes"),
+		nodeSuspend(a),
 		nodeResume(a), nodeReplace(a), nodeRejoin(a),
-		nodeVerb(a, op.RemoveNode, "remove", "Remove a node: revoke its agent's identity; files on the node stay", "--dry-run"),
+		nodeRemove(a),
 		forgetCommand(a, "node"),
 		FreezeCommand(a, "node", "freeze"), FreezeCommand(a, "node", "unfreeze"))
 	c.Long = "To add a node, use `csm cluster join-command NODE`. To see why a node waits, use `csm why NODE`."
@@ -203,11 +203,13 @@ func nodeSetNames(a *cli.App) *cobra.Command {
 	})
 }
 
-func nodeVerb(a *cli.App, change func(string, api.ReasonBody) op.Request[api.Node], verb, shortHelp, flag string) *cobra.Command {
-	c := &cobra.Command{Use: verb + " NODE", Short: shortHelp, Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
-		Example: fmt.Sprintf("  csm node %s prod-eu/n7 --reason 'disk swap' %s", verb, flag)}
+func nodeSuspend(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "suspend NODE", Short: "Suspend a node's agent until `resume`; files on the node stay",
+		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
+		Long:    "The node keeps its access to Cassandra. If its disk or keys are stolen, use `csm node remove --stolen`.",
+		Example: "  csm node suspend prod-eu/n7 --reason 'disk swap' --yes"}
 	return a.OnNode(c, func(s *cli.Session, name string) error {
-		return changeState(s, name, change(name, api.ReasonBody{Reason: s.Reason}))
+		return changeState(s, name, op.SuspendNode(name, api.ReasonBody{Reason: s.Reason}))
 	})
 }
 

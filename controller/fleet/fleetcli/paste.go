@@ -17,6 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+const defaultConfig = "/etc/cassandra/cassandra.yaml"
+
 // paste are the flags of commands that print lines for a node.
 type paste struct {
 	controllers []string
@@ -36,7 +38,7 @@ func (p *paste) flags(c *cobra.Command) {
 	f.StringSliceVar(&p.allow, "allow", nil,
 		"what the agent may do to Cassandra: edit, repair, restart or none (default: in a secured cluster, what its nodes allow)")
 	cli.CompleteFlag(c, "allow", "edit", "repair", "restart", "none")
-	f.StringVar(&p.conf, "config", "/etc/cassandra/cassandra.yaml", "cassandra.yaml on the node; without this flag the agent finds it")
+	f.StringVar(&p.conf, "config", defaultConfig, "cassandra.yaml on the node; without this flag the agent finds it")
 	f.BoolVar(&p.script, "script", false,
 		"print a shell script that writes agent.yaml, for old agents (default: only as a fallback, unless stdout is a terminal)")
 	f.BoolVar(&p.windows, "windows", false, "print the command for a node that runs Windows")

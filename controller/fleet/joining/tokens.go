@@ -2,6 +2,7 @@ package joining
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
@@ -118,6 +119,27 @@ func (j *Joining) readCreated(ctx context.Context, c *clusterv1.CreateNodeToken,
 func (j *Joining) RevokeToken(ctx context.Context, name, actor string) error {
 	_, err := j.propose(ctx, name, actor, "", &clusterv1.RevokeNodeToken{Name: name})
 	return err
+}
+
+// RevokeTokensOf revokes the usable tokens that a node's disk may hold: those made for it, and those with which it has joined.
+func (j *Joining) RevokeTokensOf(ctx context.Context, node, actor string) error {
+	names, err := state.Read(ctx, j.read, func(ctx context.Context, q state.Querier) ([]string, error) {
+		return state.Collect(ctx, q, state.Text, `SELECT name FROM node_tokens WHERE cluster = ?1 AND expires_ms > ?3 AND revoked = 0 AND used < uses
+			AND (node = ?2 OR name IN (SELECT token FROM node_token_uses JOIN nodes n USING (uid) WHERE n.name = ?2)) ORDER BY name`,
+			resource.Parent(node), node, j.clock.Now().UnixMilli())
+	})
+	if err != nil {
+		return fmt.Errorf("find the join tokens of %s: %w", node, err)
+	}
+
+	for _, name := range names {
+		// The list shrinks, so a retried request must not get the recorded outcome of another token.
+		p := state.Proposal{ID: rand.Text(), Actor: actor, Tenant: resource.Segment(node, "tenants"), Command: &clusterv1.RevokeNodeToken{Name: name}}
+		if _, err := j.log.Propose(ctx, p); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // HashToken returns the SHA-256 under which the state stores a token. It refuses a malformed token.

@@ -31,7 +31,8 @@ func (n Node) membershipProblems() []problem {
 			Fix("run the output of {} on the node", "csm cluster join-command "+n.shortName()))}
 	case n.State == suspended:
 		return []problem{blocking(AgentSuspended.On(n.Name, "the agent is suspended: %s", n.StateReason).
-			Fix("run {}", "csm node resume "+n.shortName()+" --reason ..."))}
+			Fix("if its disk or keys may be in other hands, do not resume it: run `csm node remove "+n.shortName()+" --stolen --reason ...`. "+
+				"Otherwise run {}", "csm node resume "+n.shortName()+" --reason ..."))}
 	case n.State == revoked:
 		return []problem{onlyBlocking("agent-revoked", n.describe("the agent is revoked: %s", n.StateReason).
 			Fix("if the node has left for good, `csm node delete "+n.shortName()+" --reason ...` frees its name; to use it again, run {}",

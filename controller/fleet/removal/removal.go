@@ -1,5 +1,7 @@
 // Package removal proposes to remove the nodes that have left the ring, according to their peers. Only an operator
 // removes a host. Package pods removes pods.
+//
+// It also records when the access of a node has ended, and why. The packages that own a credential end it from that record.
 package removal
 
 import (

@@ -46,13 +46,15 @@ CREATE TABLE link_orders (
 // LinkStage says which connections a request closes. It is stored, so the numbers never change.
 type LinkStage int
 
-// The stages. Redial precedes the retire. In an emergency, the last three follow it in this order.
+// The stages. Redial precedes the retire. In an emergency, the next three follow it in this order. Strangers ends
+// an automatic rotation.
 const (
 	PeerByPeer   LinkStage = iota // all, one peer at a time
 	Redial                        // those to one peer in each data centre
 	WithinRack                    // those with the node's own rack
 	BetweenRacks                  // those with the other racks, one rack at a time
 	Remaining                     // all that are left, at once
+	Strangers                     // those with addresses of no member
 )
 
 // CycleFor is how long a node has to cycle its links. A node that streams for longer needs a new request.

@@ -58,8 +58,8 @@ func planOf(a *state.Apply, s Spec) (Plan, error) {
 	if r, err := liveRow(a.Context(), a.Querier(), s.Cluster); err != nil {
 		return Plan{}, err
 	} else if r != nil {
-		return Plan{}, fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring, and there is one rollout at a time",
-			shortName(r.name), r.state).
+		return Plan{}, fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring, and there is one rollout at a time%s",
+			shortName(r.name), r.state, r.spec.automaticNote()).
 			Do("wait for its end, or `csm rollout abort %s`", shortName(r.name))
 	}
 	nodes, err := nodesForPlan(a.Context(), a.Querier(), s.Cluster, a.Now)

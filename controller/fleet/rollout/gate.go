@@ -179,9 +179,12 @@ func (Gate) MayRaise(a *state.Apply, node, store string) error {
 	if err != nil || r == nil {
 		return err
 	}
-	refused := fault.New(fault.Refused, "in-rollout", "%s moves by rollout %s, which is %s",
-		resource.Short(node), shortName(r.name), r.state).
+	refused := fault.New(fault.Refused, "in-rollout", "%s moves by rollout %s, which is %s%s",
+		resource.Short(node), shortName(r.name), r.state, r.spec.automaticNote()).
 		Do("wait for its end, or `csm rollout abort %s`", shortName(r.name))
+	if store == "" && r.spec.isAutomatic() { // the gate of its rotation decides
+		return nil
+	}
 	if store == "" {
 		return refused
 	}

@@ -88,7 +88,7 @@ type Spec struct {
 	// Aside lists the members that the owner has set aside while they are down, by host ID and by full node name. The
 	// rollout does not wait for them.
 	Aside []string `json:"setAside,omitempty"`
-	// Waived lists the waits that the owner has given up: WaiveStreams or WaiveHealth.
+	// Waived lists the waits that the owner has given up: WaiveStreams, WaiveHealth or WaiveRevoked.
 	Waived []string `json:"-"`
 	// Gradual starts with one node at a time, and never moves more nodes at once than it has proved.
 	Gradual bool `json:"gradual,omitempty"`

@@ -22,18 +22,32 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 		return nil, fault.NoReason()
 	}
 	w := Wanted{Cluster: c.Cluster, Authority: c.Authority, Peers: c.Peers, Emergency: c.Emergency, Keep: c.Keep}
-	p, r, err := newViewLoader(a.Context(), a.Querier(), a.Now, row{cluster: c.Cluster}).buildPlan(w, m.gates)
+	p, r, err := m.planStart(a, w)
 	if err != nil {
 		return nil, err
-	}
-	if len(p.Blockers) > 0 {
-		return nil, View{}.refusal(a, c.Cluster, p.Blockers)
 	}
 	if !bytes.Equal(p.computeHash(), c.PlanHash) {
 		return nil, errStalePlan("members, ports, clients or anchors are others now")
 	}
-	r.name, r.reason, r.planHash = fmt.Sprintf("%s/rotations/r%d", r.trust, a.Index), c.Reason, c.PlanHash
-	r.bake = time.Duration(c.BakeMs) * time.Millisecond
+
+	if err := m.giveWay(a, c.Cluster); err != nil { // the plan has no blocker, so only an emergency finds one
+		return nil, err
+	}
+	r.reason, r.planHash, r.bake = c.Reason, c.PlanHash, time.Duration(c.BakeMs)*time.Millisecond
+	return m.start(a, r, c.Exceptions)
+}
+
+// planStart returns the plan and the row of a rotation, or refuses it.
+func (m machine) planStart(a *state.Apply, w Wanted) (RotationPlan, row, error) {
+	p, r, err := newViewLoader(a.Context(), a.Querier(), a.Now, row{cluster: w.Cluster}).buildPlan(w, m.gates)
+	if err == nil && len(p.Blockers) > 0 {
+		err = View{}.refusal(a, w.Cluster, p.Blockers)
+	}
+	return p, r, err
+}
+
+func (m machine) start(a *state.Apply, r row, exceptions []string) (*clusterv1.StartRotationReply, error) {
+	r.name = fmt.Sprintf("%s/rotations/r%d", r.trust, a.Index)
 	if r.kind == Peer {
 		if err := r.takeSuccessor(a); err != nil {
 			return nil, err
@@ -56,13 +70,13 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 	}
 	v, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).fullView(m.waves)
 	if err == nil {
-		err = recordExceptions(a, r, v, c.Exceptions, c.Reason)
+		err = recordExceptions(a, r, v, exceptions, r.reason)
 	}
 	if err != nil {
 		return nil, err
 	}
 	return &clusterv1.StartRotationReply{Name: r.name}, addEvent(a, r,
-		fmt.Sprintf("started (%s, %s to %s%s): %s", r.kind, shortName(r.before), shortName(r.newSigner()), r.emergencySuffix(), c.Reason))
+		fmt.Sprintf("started (%s, %s to %s%s): %s", r.kind, shortName(r.before), shortName(r.newSigner()), r.emergencySuffix(), r.reason))
 }
 
 // pinAuthority sets the authority of each existing store, so that the cluster's own authority applies only to nodes that join.
@@ -167,6 +181,8 @@ func (m machine) beginWaves(a *state.Apply, r row, v View, nodes []move.Standing
 // noRollout is stored as the rollout name of a phase that had no member to move.
 const noRollout = "none"
 
+func (r row) hasWaves() bool { return r.rollout != "" && r.rollout != noRollout }
+
 // needsOnlyMarkers reports whether all truststores are complete, so that the missing proofs need only a marker (see Port.Marker).
 func needsOnlyMarkers(v View) bool {
 	for _, m := range v.Members {
@@ -215,6 +231,11 @@ func (m machine) prepareAndEnter(a *state.Apply, r row, to phases.Phase) error {
 	case phases.Done, phases.RolledBack:
 		if err := m.pinAuthority(a, r, ""); err != nil {
 			return err
+		}
+		if r.isAutomatic() {
+			if err := forgetEvicted(a, r); err != nil {
+				return err
+			}
 		}
 		if r.kind == Takeover {
 			if err := move.ForgetPreviousLeaves(a, r.cluster); err != nil {
@@ -268,7 +289,7 @@ func (m machine) setPaused(a *state.Apply, r row, on bool, message string) error
 
 // controlWaves pauses, resumes or aborts the waves of the phase, if there are any.
 func (m machine) controlWaves(a *state.Apply, r row, verb, reason string) error {
-	if r.rollout == "" || r.rollout == noRollout {
+	if !r.hasWaves() {
 		return nil
 	}
 	return m.waves.Set(a, r.rollout, verb, reason)

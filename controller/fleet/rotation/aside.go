@@ -68,7 +68,7 @@ func exceptionsOf(ctx context.Context, q state.Querier, rotation string) (map[st
 }
 
 // applySetAside excludes a member from the gates. It must be down, because a live member without the new anchors would
-// be cut off.
+// be cut off. An automatic rotation may do that to a member whose agent is revoked.
 func (m machine) applySetAside(a *state.Apply, c *clusterv1.SetAsideMember) (*clusterv1.Empty, error) {
 	r, err := getRow(a.Context(), a.Querier(), c.Name)
 	switch {
@@ -90,7 +90,7 @@ func (m machine) applySetAside(a *state.Apply, c *clusterv1.SetAsideMember) (*cl
 		case x.Incarnation != c.Incarnation:
 			return nil, fault.New(fault.Stale, "other-incarnation", "%.200q is at incarnation %d, not %d", c.Member,
 				x.Incarnation, c.Incarnation).Do("look again: `csm rotation explain`")
-		case x.Up:
+		case x.Up && !x.isRevoked:
 			return nil, fault.New(fault.Refused, "member-up",
 				"%.200q is up: a member that serves cannot be left out, it would lose its peers", c.Member).
 				Do("let it take the new trust: `csm why NODE`; or stop its Cassandra first")
@@ -138,7 +138,7 @@ func excludedMembers(v View) (out []string) {
 
 // excuseFromWaves tells the running waves which members to skip.
 func (m machine) excuseFromWaves(a *state.Apply, r row, v View) error {
-	if r.rollout == "" || r.rollout == noRollout {
+	if !r.hasWaves() {
 		return nil
 	}
 	return m.waves.Excuse(a, r.rollout, excludedMembers(v))

@@ -46,8 +46,8 @@ func (g Gates) Decide(v View) Decision {
 	if v.Paused {
 		return Decision{Action: Wait, Reasons: []Reason{{Code: "paused", Message: "a person paused it", Remedy: "`csm rotation resume`"}}}
 	}
-	if v.Phase == phases.Reissued && v.IsRetireConfirmed {
-		// Securing restarts each node, which ends the old connections.
+	if v.Phase == phases.Reissued && (v.IsRetireConfirmed || v.Automatic) {
+		// Securing restarts each node, which ends the old connections. An automatic rotation closes none between members.
 		if reasons := g.Without("links").Ask(StepRetire, v, ""); len(reasons) > 0 {
 			return Decision{Action: Wait, Reasons: reasons}
 		}
@@ -118,6 +118,9 @@ func (v View) mayCloseLinks() bool { return v.Frozen == "" && !v.ByRestart }
 func sweepOrEnter(v View, next phases.Phase) Decision {
 	if v.Phase != phases.Retire {
 		return Decision{Action: Enter, Next: next}
+	}
+	if v.Automatic {
+		return evictOrEnd(v)
 	}
 
 	var reasons []Reason

@@ -38,6 +38,8 @@ type Wanted struct {
 	Emergency bool
 	// Keep names the gates that must not be relaxed.
 	Keep []string
+
+	isAutomatic bool
 }
 
 func (w Wanted) check() error {
@@ -53,6 +55,10 @@ func (w Wanted) check() error {
 
 // relaxedCodes returns the codes of the relaxed gates, in order.
 func (w Wanted) relaxedCodes(hasWaivers bool) ([]string, error) {
+	if w.isAutomatic {
+		return []string{relaxByHand}, nil
+	}
+
 	offered := relaxableAtFirst
 	if hasWaivers {
 		offered = relaxable
@@ -105,22 +111,22 @@ func (v View) relaxations() (out []Relaxation) {
 		r := Relaxation{Code: code}
 		switch code {
 		case relaxWidth:
-			r.GivesUp = fmt.Sprintf("trust goes to %d nodes at once, leaves and the withdrawal to %d", wideTrust, v.Wide)
-			r.Risk = "what is wrong with the new files is met by that many nodes before it halts; the canary of each phase goes first all the same"
+			r.GivesUp = fmt.Sprintf("%d nodes get the new CA at once, and %d change certificates or drop the old CA", wideTrust, v.Wide)
+			r.Risk = "a fault in the new files can reach that many nodes; one node still goes first"
 			if v.Wide > 1 {
-				r.Risk += ". They are of one rack: a keyspace whose replicas are not placed by rack can lose its quorum until they are put back"
+				r.Risk += ". A keyspace whose replicas are not placed by rack can then lose its quorum"
 			} else {
-				r.GivesUp += ", because some data centre has fewer than three racks: a quorum may be in one of them"
+				r.GivesUp += ", because a data centre has fewer than three racks"
 			}
 		case relaxCanary:
 			r.GivesUp = "no node waits until the clients of the first one have reconnected"
 			r.Risk, r.Who = "clients that do not trust the new CA are refused by every node within minutes, when they connect", seen
 		case relaxSeen:
-			r.GivesUp = "the old CA is withdrawn though clients that were only seen have not connected since"
+			r.GivesUp = "the old CA is withdrawn before unregistered clients have reconnected"
 			r.Risk, r.Who = "those that show a certificate of the old CA are refused from then on, and there is no way back", seen
 		case relaxByHand:
-			r.GivesUp = "the old CA is withdrawn as soon as every other gate holds, without a person"
-			r.Risk = "`csm rotation rollback` ends at that moment; until then it gives leaves of the CA that is in other hands"
+			r.GivesUp = "CSM withdraws the old CA without asking again"
+			r.Risk = "no rollback is possible afterwards; an earlier one returns to the compromised CA"
 		case relaxStreams:
 			r.GivesUp = "nodes change while members stream, join, leave or move"
 			r.Risk = "streams survive the new certificates, but fail when CSM closes the old connections: start that rebuild, " +
@@ -167,9 +173,9 @@ func (s *viewLoader) compromiseNotes() ([]string, error) {
 		return nil, nil
 	}
 	out := []string{
-		"trust is withdrawn last: a node needs the old anchor as long as one live peer serves a leaf of it, so no pair can lose it before the last leaf is proved, and then all can",
-		"connections outlive certificates: those between nodes must end after the withdrawal; one of a client or an intruder on a CQL port lives on until it ends (`nodetool disablebinary` and `enablebinary`, node by node)",
-		"clients trust the old CA until they take it out of their own truststores: whoever has its key can pose as a node to them until then",
+		"trust is withdrawn last: nodes accept the old CA until all have new certificates",
+		"connections outlive certificates: to end an intruder's CQL sessions, change the password or drop the role",
+		"until clients remove the old CA from their truststores, its key can pose as a node to them",
 	}
 	if s.r.kind == Peer { // no client and no other cluster trusts it
 		return []string{out[0], "internode connections outlive certificates, so the old ones must end after the withdrawal"}, nil

@@ -100,6 +100,8 @@ func (eager) Excuse(*state.Apply, string, []string) error { return nil }
 
 func (eager) Waive(*state.Apply, string, []string) error { return nil }
 
+func (eager) SetBake(*state.Apply, string, time.Duration) error { return nil }
+
 func (eager) Holds(context.Context, state.Querier, string, string, string) (bool, error) {
 	return false, nil
 }

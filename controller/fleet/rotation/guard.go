@@ -203,8 +203,18 @@ func (g MoveGuard) MayRaise(a *state.Apply, node, store string) error {
 	if err != nil || !ok {
 		return err
 	}
-	return fault.New(fault.Refused, "rotation-running", "the CA of %s is changing (%s, phase %s)", shortName(r.cluster),
-		shortName(r.name), r.phase).Do("wait for its end: `csm rotation status`")
+
+	if r.isAutomatic() { // the first removal has started it, and it must not keep the emptied cluster from being deleted
+		isManaged, err := hasAgents(a.Context(), a.Querier(), r.cluster)
+		if err != nil {
+			return err
+		}
+		if !isManaged {
+			return machine{g.gates, Rollouts{}}.abandon(a, r, noNodesLeft)
+		}
+	}
+	return fault.New(fault.Refused, "rotation-running", "the CA of %s is changing (%s, phase %s)%s", shortName(r.cluster),
+		shortName(r.name), r.phase, r.automaticNote()).Do("wait for its end: `csm rotation status`")
 }
 
 var _ move.TrustGates = MoveGuard{}

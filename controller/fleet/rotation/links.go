@@ -128,14 +128,16 @@ func (m *Member) setStage(l ring.NodeLinks, phaseBegan uint64) {
 	m.closing.isDone = isAnswered && l.Result == "done"
 	hasGivenUp := isAnswered && l.Result != "done"
 	m.closing.hasFailed = hasGivenUp && m.OldLinks > 0
+	m.closing.hasLapsed = hasGivenUp && l.Result == "lapsed"
 	m.closing.cannotDial = m.closing.hasFailed && l.Result == "not-back"
 	m.Redialled = m.closing.isDone
 }
 
-// retryLinks withdraws the requests that have failed, so that those members are asked again.
+// retryLinks withdraws the requests that have failed, so that those members are asked again. An open eviction is withdrawn too,
+// because it lacks a new exception.
 func retryLinks(a *state.Apply, v View) error {
 	for _, m := range v.Members {
-		if !m.closing.hasFailed {
+		if isEvicting := m.Cycling && m.closing.stage == ring.Strangers; !m.closing.hasFailed && !isEvicting {
 			continue
 		}
 		if err := fleet.WithdrawLinkRequest(a, m.Node); err != nil {
@@ -155,10 +157,19 @@ func closeLinks(a *state.Apply, r row, v View, d Decision) error {
 		return addEvent(a, r, fmt.Sprintf("%s ends its connections from before the swap, one peer after the other", first.Name))
 	}
 
-	var names []string
 	racks := addressesByRack(v.Members)
+	ordersFor := func(m Member) *agentv1.LinkOrders { return v.ordersFor(m, d.Stage, racks) }
+	if d.Stage == ring.Strangers {
+		orders, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).evictionOrders(v)
+		if err != nil {
+			return err
+		}
+		ordersFor = func(Member) *agentv1.LinkOrders { return orders }
+	}
+
+	var names []string
 	for _, m := range d.Nodes {
-		if err := fleet.OrderLinkStage(a, m.Node, reason, d.Stage, v.ordersFor(m, d.Stage, racks)); err != nil {
+		if err := fleet.OrderLinkStage(a, m.Node, reason, d.Stage, ordersFor(m)); err != nil {
 			return err
 		}
 		names = append(names, m.Name)
@@ -181,4 +192,5 @@ var stageTitles = map[ring.LinkStage]string{
 	ring.WithinRack:   "closing the old connections within each rack",
 	ring.BetweenRacks: "closing the old connections with other racks",
 	ring.Remaining:    "closing all remaining old connections",
+	ring.Strangers:    "closing the connections of non-members",
 }

@@ -19,6 +19,8 @@ type Waves interface {
 	Excuse(a *state.Apply, name string, members []string) error
 	// Waive sets the waits that are given up. It does not change waves that have ended.
 	Waive(a *state.Apply, name string, waivers []string) error
+	// SetBake changes the pause between waves. It does not change waves that have ended.
+	SetBake(a *state.Apply, name string, bake time.Duration) error
 	// Holds reports whether waves are moving a store or will move it.
 	Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error)
 	// Status returns the state of the named waves.
@@ -94,6 +96,8 @@ func (m machine) module() state.Module {
 			state.Handle(r, m.applyControl)
 			state.Handle(r, m.applyRetire)
 			state.Handle(r, m.applySetAside)
+			state.HandleSince(r, state.Release13, m.applyStartEviction)
+			state.HandleSince(r, state.Release13, m.applyStopEviction)
 		},
 		TenantData: []state.TenantData{{
 			Tables: "rotations.name rotation_asides.rotation rotation_exceptions.rotation rotation_events.rotation",
@@ -103,7 +107,7 @@ func (m machine) module() state.Module {
 
 // Times are Unix milliseconds. ended_ms is 0 while a rotation runs, and each cluster has at most one such row. Sums are
 // JSON arrays of hex SHA-256. generation is the index at which the current phase began. relaxed is a JSON array of
-// relaxed gates.
+// relaxed gates. Outside an emergency, only an automatic rotation has one.
 const schema = `
 CREATE TABLE rotations (
 	name TEXT PRIMARY KEY,

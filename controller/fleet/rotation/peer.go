@@ -65,7 +65,7 @@ func (s *viewLoader) peerBlockers(v View) (out []Reason, _ error) {
 
 	missed, err := asidesWhere(s.ctx, s.q, `rotation IN (SELECT name FROM rotations WHERE cluster = ? AND ended_ms > 0)`, s.r.cluster)
 	for _, m := range v.Members {
-		if m.Node != "" && slices.ContainsFunc(missed, func(x Aside) bool { return x.HostID == m.HostID }) {
+		if m.Node != "" && !m.isRevoked && slices.ContainsFunc(missed, func(x Aside) bool { return x.HostID == m.HostID }) {
 			out = append(out, Reason{Code: "missed", Node: m.Name, Message: "was set aside in an earlier rotation and has not caught up",
 				Remedy: "bring it back, or remove it from the ring"})
 		}

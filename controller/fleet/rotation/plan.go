@@ -295,9 +295,9 @@ func (s *viewLoader) startBlockers(c clusterFacts, v View, gates Gates) ([]Reaso
 	if err != nil {
 		return nil, err
 	}
-	if ok {
+	if givesWay := s.r.emergency && other.isAutomatic(); ok && !givesWay {
 		out = append(out, Reason{Code: "one-at-a-time",
-			Message: fmt.Sprintf("%s is under way in phase %s", shortName(other.name), other.phase),
+			Message: fmt.Sprintf("%s is under way in phase %s%s", shortName(other.name), other.phase, other.automaticNote()),
 			Remedy:  "wait for its end, or turn it round: `csm rotation rollback`"})
 	}
 	if c.Released {

@@ -63,6 +63,8 @@ type View struct {
 	Idle bool
 	// IsRetireConfirmed is true for a take-over whose retire is a part of a running `csm cluster secure`.
 	IsRetireConfirmed bool
+	// Automatic is true if the leader has started the rotation, to shut out former peers.
+	Automatic bool
 	// If Emergency is true, the checks in Relaxed are skipped. Wide nodes then get a leaf at once, if relaxWidth is among them.
 	Emergency bool
 	Relaxed   []string
@@ -118,6 +120,8 @@ type Member struct {
 	Waiting bool
 	// Plaintext is true in a take-over if the node uses TLS on no port. It has no trust to lose, and no leaf to replace.
 	Plaintext bool
+	// isRevoked is true in an automatic rotation if its agent is revoked.
+	isRevoked bool
 }
 
 // isGated reports whether the member gates check this member. They skip a member that is set aside and down. They also

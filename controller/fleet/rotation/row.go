@@ -181,9 +181,11 @@ func (r row) covers(store string) bool { return r.kind != Peer || peers.IsStore(
 
 func shortName(name string) string { return resource.Last(name) }
 
-// emergencySuffix describes the relaxed gates for the timeline. It is empty outside an emergency.
+// emergencySuffix describes the relaxed gates for the timeline. It is empty if there are none.
 func (r row) emergencySuffix() string {
 	switch {
+	case r.isAutomatic():
+		return ", automatic"
 	case !r.emergency:
 		return ""
 	case len(r.relaxed) == 0:

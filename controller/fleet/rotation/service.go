@@ -47,7 +47,8 @@ type Rotation struct {
 	Kind        Kind         `json:"kind" enum:"root,rekey,takeover,algorithm,peer"`
 	Phase       phases.Phase `json:"phase" enum:"distribute,reissue,reissued,retire,done,undo-reissue,undo-distribute,rolled-back"`
 	// State is running, waiting (for a gate), paused, halted, done or rolled-back.
-	State string `json:"state" enum:"running,waiting,paused,halted,done,rolled-back"`
+	State     string `json:"state" enum:"running,waiting,paused,halted,done,rolled-back"`
+	Automatic bool   `json:"automatic,omitempty" doc:"CSM started it to shut out former nodes; it retires by itself"`
 	// Emergency is true for an emergency rotation. Relaxed lists the checks that it skips.
 	Emergency  bool      `json:"emergency,omitempty"`
 	Relaxed    []string  `json:"relaxed,omitempty" doc:"what this emergency gives up, as the plan named it"`
@@ -381,7 +382,7 @@ func queryRows(ctx context.Context, q state.Querier, where string, args ...any) 
 
 func toRotation(x row) Rotation {
 	out := Rotation{Name: x.name, Cluster: x.cluster, TrustDomain: x.trust, Kind: x.kind, Phase: x.phase, State: "running",
-		Before: x.before, After: x.after, Reason: x.reason, Emergency: x.emergency, Relaxed: x.relaxed,
+		Before: x.before, After: x.after, Reason: x.reason, Automatic: x.isAutomatic(), Emergency: x.emergency, Relaxed: x.relaxed,
 		Creator: x.actor, CreateTime: x.created, PhaseTime: x.since, EndTime: x.ended, Revision: x.revision}
 	if x.rollout != noRollout {
 		out.Rollout = x.rollout
@@ -469,7 +470,7 @@ func describeNext(v View, d Decision, cluster string) string {
 		return "nothing, until a person resumes it"
 	case v.Phase == phases.Reissued && v.ByRestart && slices.ContainsFunc(v.Members, func(m Member) bool { return m.OldLinks > 0 }):
 		return "your rolling restart, which ends the old internode connections"
-	case v.Phase == phases.Reissued && v.relaxes(relaxByHand):
+	case v.Phase == phases.Reissued && (v.Automatic || v.relaxes(relaxByHand)):
 		return "phase " + string(phases.Retire) + ", without a person"
 	case v.Phase == phases.Reissued:
 		return "retire the old CA: " + health.NewCommand(cluster, "csm rotation retire --dry-run").Line

@@ -75,9 +75,14 @@ func (m Member) word(r *Reason, v View) {
 	switch r.Code {
 	case "enrolled":
 		r.Shown.Code = wording.AgentPassive
-		if m.Node == "" {
+		switch {
+		case m.Node == "":
 			r.Shown.Code = wording.NoAgent
-		} else {
+		case m.isRevoked:
+			r.Shown.Code, r.Message = wording.AsStored, "is still up in the ring, and has no agent that could install the new CA"
+			r.Remedy = "if the host is yours, run `csm node rejoin " + resource.Short(m.Node) + "`, or stop its Cassandra. " +
+				"To cut it off now, which costs the ring that replica: `csm rotation set-aside " + m.Name + " --reason ...`"
+		default:
 			r.Remedy = m.seeWhy()
 		}
 	case "up":

@@ -27,8 +27,8 @@ type closingState struct {
 	listen     netip.Addr
 
 	// stage is that of the newest request in this phase.
-	stage                         ring.LinkStage
-	isDone, hasFailed, cannotDial bool
+	stage                                    ring.LinkStage
+	isDone, hasFailed, hasLapsed, cannotDial bool
 }
 
 // A rack is named with its data centre.

@@ -66,7 +66,7 @@ func (s *viewLoader) phaseView(waves Waves) (View, error) {
 // uses it.
 func (s *viewLoader) ringView(waves Waves) (View, error) {
 	v := View{Phase: s.r.phase, Kind: s.r.kind, Paused: s.r.paused, Canary: s.r.canary, Idle: s.r.isIdle(),
-		Emergency: s.r.emergency, Relaxed: s.r.relaxed}
+		Automatic: s.r.isAutomatic(), Emergency: s.r.emergency, Relaxed: s.r.relaxed}
 	z, err := freeze.At(s.ctx, s.q, s.r.cluster, s.now)
 	if err != nil {
 		return v, err
@@ -140,7 +140,7 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	}
 
 	hasRetired := s.r.phase == phases.Retire && waves != nil && v.Rollout.State == rolloutDone
-	if s.r.phase == phases.Reissued || hasRetired && v.Emergency {
+	if s.r.phase == phases.Reissued || hasRetired && (v.Emergency || v.Automatic) {
 		err = s.addStages(&v)
 	}
 	return v, err
@@ -203,6 +203,9 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 			if a.HostID == m.HostID && a.Incarnation == m.Incarnation {
 				x.Aside = a.Reason
 			}
+		}
+		if s.r.isAutomatic() {
+			x.excludeIfRevoked(move.StandingOf(s.standings, m.Node))
 		}
 		out = append(out, x)
 	}

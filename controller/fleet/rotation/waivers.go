@@ -23,7 +23,11 @@ func (v View) waives(waiver string) bool {
 }
 
 func (v View) waiversInEffect() []string {
-	return slices.DeleteFunc(slices.Clone(waivers), func(waiver string) bool { return !v.waives(waiver) })
+	all := slices.DeleteFunc(slices.Clone(waivers), func(waiver string) bool { return !v.waives(waiver) })
+	if v.Automatic {
+		all = append(all, rollout.WaiveRevoked)
+	}
+	return all
 }
 
 func (s *viewLoader) addWaivers(v *View, exceptions map[string]bool) (err error) {
@@ -34,7 +38,7 @@ func (s *viewLoader) addWaivers(v *View, exceptions map[string]bool) (err error)
 
 // waiveInWaves passes new exceptions on to waves that have begun.
 func (m machine) waiveInWaves(a *state.Apply, r row, v View, exceptions []string) error {
-	if !slices.ContainsFunc(exceptions, isWaiver) || r.rollout == "" || r.rollout == noRollout {
+	if !slices.ContainsFunc(exceptions, isWaiver) || !r.hasWaves() {
 		return nil
 	}
 

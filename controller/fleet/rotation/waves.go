@@ -48,6 +48,11 @@ func (Rollouts) Waive(a *state.Apply, name string, waivers []string) error {
 	return rollout.SetWaived(a, name, waivers)
 }
 
+// SetBake changes the pause between the waves of a rollout.
+func (Rollouts) SetBake(a *state.Apply, name string, bake time.Duration) error {
+	return rollout.SetBake(a, name, bake)
+}
+
 // Holds reports whether a rollout is moving a store or will move it.
 func (Rollouts) Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error) {
 	return rollout.ControlsStore(ctx, q, cluster, node, store)

@@ -26,6 +26,7 @@ var revocations = map[string]bool{
 	state.Kind(&clusterv1.RevokeAdmin{}):           true,
 	state.Kind(&clusterv1.EndPerson{}):             true,
 	state.Kind(&clusterv1.RevokeRole{}):            true,
+	state.Kind(&clusterv1.RecordNodeTheft{}):       true,
 	state.Kind(&clusterv1.RevokeNodeToken{}):       true,
 	state.Kind(&clusterv1.RevokeControllerToken{}): true,
 }

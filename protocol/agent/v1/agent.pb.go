@@ -332,6 +332,8 @@ const (
 	LinkMethod_LINK_METHOD_REDIAL LinkMethod = 1
 	// A group is one rack. Close all old connections with it at once, and wait for no new one.
 	LinkMethod_LINK_METHOD_SWEEP LinkMethod = 2
+	// The groups hold the addresses whose connections stay. Close all other old connections at once, and wait for no new one.
+	LinkMethod_LINK_METHOD_EVICT LinkMethod = 3
 )
 
 // Enum value maps for LinkMethod.
@@ -340,11 +342,13 @@ var (
 		0: "LINK_METHOD_UNSPECIFIED",
 		1: "LINK_METHOD_REDIAL",
 		2: "LINK_METHOD_SWEEP",
+		3: "LINK_METHOD_EVICT",
 	}
 	LinkMethod_value = map[string]int32{
 		"LINK_METHOD_UNSPECIFIED": 0,
 		"LINK_METHOD_REDIAL":      1,
 		"LINK_METHOD_SWEEP":       2,
+		"LINK_METHOD_EVICT":       3,
 	}
 )
 
@@ -6664,12 +6668,13 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x0fVERDICT_REFUSED\x10\x02\x12\x13\n" +
 	"\x0fVERDICT_UNKNOWN\x10\x03\x12\x16\n" +
 	"\x12VERDICT_WRONG_LEAF\x10\x04\x12\x10\n" +
-	"\fVERDICT_DOWN\x10\x05*X\n" +
+	"\fVERDICT_DOWN\x10\x05*o\n" +
 	"\n" +
 	"LinkMethod\x12\x1b\n" +
 	"\x17LINK_METHOD_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12LINK_METHOD_REDIAL\x10\x01\x12\x15\n" +
-	"\x11LINK_METHOD_SWEEP\x10\x02*\x85\x01\n" +
+	"\x11LINK_METHOD_SWEEP\x10\x02\x12\x15\n" +
+	"\x11LINK_METHOD_EVICT\x10\x03*\x85\x01\n" +
 	"\tRingState\x12\x1a\n" +
 	"\x16RING_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RING_STATE_NORMAL\x10\x01\x12\x16\n" +

@@ -1279,6 +1279,67 @@ func (x *ReplaceNode) GetReason() string {
 	return ""
 }
 
+// RecordNodeTheft notes that a certificate of a node was revoked for key compromise.
+type RecordNodeTheft struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Incarnation   uint64                 `protobuf:"varint,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	RevokedMs     int64                  `protobuf:"varint,3,opt,name=revoked_ms,json=revokedMs,proto3" json:"revoked_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordNodeTheft) Reset() {
+	*x = RecordNodeTheft{}
+	mi := &file_cluster_v1_fleet_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordNodeTheft) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordNodeTheft) ProtoMessage() {}
+
+func (x *RecordNodeTheft) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_fleet_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordNodeTheft.ProtoReflect.Descriptor instead.
+func (*RecordNodeTheft) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *RecordNodeTheft) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *RecordNodeTheft) GetIncarnation() uint64 {
+	if x != nil {
+		return x.Incarnation
+	}
+	return 0
+}
+
+func (x *RecordNodeTheft) GetRevokedMs() int64 {
+	if x != nil {
+		return x.RevokedMs
+	}
+	return 0
+}
+
 // RequestRenewal asks a node's stores to move: their generation becomes this entry's index.
 type RequestRenewal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1292,7 +1353,7 @@ type RequestRenewal struct {
 
 func (x *RequestRenewal) Reset() {
 	*x = RequestRenewal{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[17]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1365,7 @@ func (x *RequestRenewal) String() string {
 func (*RequestRenewal) ProtoMessage() {}
 
 func (x *RequestRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[17]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1378,7 @@ func (x *RequestRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRenewal.ProtoReflect.Descriptor instead.
 func (*RequestRenewal) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{17}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RequestRenewal) GetNode() string {
@@ -1352,7 +1413,7 @@ type RequestRenewalReply struct {
 
 func (x *RequestRenewalReply) Reset() {
 	*x = RequestRenewalReply{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[18]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1364,7 +1425,7 @@ func (x *RequestRenewalReply) String() string {
 func (*RequestRenewalReply) ProtoMessage() {}
 
 func (x *RequestRenewalReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[18]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1377,7 +1438,7 @@ func (x *RequestRenewalReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRenewalReply.ProtoReflect.Descriptor instead.
 func (*RequestRenewalReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{18}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RequestRenewalReply) GetGeneration() uint64 {
@@ -1406,7 +1467,7 @@ type CycleLinks struct {
 
 func (x *CycleLinks) Reset() {
 	*x = CycleLinks{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[19]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1418,7 +1479,7 @@ func (x *CycleLinks) String() string {
 func (*CycleLinks) ProtoMessage() {}
 
 func (x *CycleLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[19]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1431,7 +1492,7 @@ func (x *CycleLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CycleLinks.ProtoReflect.Descriptor instead.
 func (*CycleLinks) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{19}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CycleLinks) GetNode() string {
@@ -1459,7 +1520,7 @@ type CycleLinksReply struct {
 
 func (x *CycleLinksReply) Reset() {
 	*x = CycleLinksReply{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[20]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1532,7 @@ func (x *CycleLinksReply) String() string {
 func (*CycleLinksReply) ProtoMessage() {}
 
 func (x *CycleLinksReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[20]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1545,7 @@ func (x *CycleLinksReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CycleLinksReply.ProtoReflect.Descriptor instead.
 func (*CycleLinksReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{20}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CycleLinksReply) GetGeneration() uint64 {
@@ -1512,7 +1573,7 @@ type SetNodeNames struct {
 
 func (x *SetNodeNames) Reset() {
 	*x = SetNodeNames{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[21]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1524,7 +1585,7 @@ func (x *SetNodeNames) String() string {
 func (*SetNodeNames) ProtoMessage() {}
 
 func (x *SetNodeNames) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[21]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1537,7 +1598,7 @@ func (x *SetNodeNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNodeNames.ProtoReflect.Descriptor instead.
 func (*SetNodeNames) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{21}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetNodeNames) GetNode() string {
@@ -1569,7 +1630,7 @@ type ClaimMove struct {
 
 func (x *ClaimMove) Reset() {
 	*x = ClaimMove{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[22]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1642,7 @@ func (x *ClaimMove) String() string {
 func (*ClaimMove) ProtoMessage() {}
 
 func (x *ClaimMove) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[22]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1655,7 @@ func (x *ClaimMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMove.ProtoReflect.Descriptor instead.
 func (*ClaimMove) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{22}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ClaimMove) GetClaim() string {
@@ -1636,7 +1697,7 @@ type ClaimMoveReply struct {
 
 func (x *ClaimMoveReply) Reset() {
 	*x = ClaimMoveReply{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[23]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1648,7 +1709,7 @@ func (x *ClaimMoveReply) String() string {
 func (*ClaimMoveReply) ProtoMessage() {}
 
 func (x *ClaimMoveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[23]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1661,7 +1722,7 @@ func (x *ClaimMoveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveReply.ProtoReflect.Descriptor instead.
 func (*ClaimMoveReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{23}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ClaimMoveReply) GetClaim() string {
@@ -1699,7 +1760,7 @@ type CompleteMove struct {
 
 func (x *CompleteMove) Reset() {
 	*x = CompleteMove{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[24]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1711,7 +1772,7 @@ func (x *CompleteMove) String() string {
 func (*CompleteMove) ProtoMessage() {}
 
 func (x *CompleteMove) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[24]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1724,7 +1785,7 @@ func (x *CompleteMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteMove.ProtoReflect.Descriptor instead.
 func (*CompleteMove) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{24}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CompleteMove) GetUid() string {
@@ -1817,7 +1878,7 @@ type AskProofs struct {
 
 func (x *AskProofs) Reset() {
 	*x = AskProofs{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[25]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1829,7 +1890,7 @@ func (x *AskProofs) String() string {
 func (*AskProofs) ProtoMessage() {}
 
 func (x *AskProofs) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[25]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1842,7 +1903,7 @@ func (x *AskProofs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskProofs.ProtoReflect.Descriptor instead.
 func (*AskProofs) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{25}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AskProofs) GetUid() string {
@@ -1921,7 +1982,7 @@ type AskProofsReply struct {
 
 func (x *AskProofsReply) Reset() {
 	*x = AskProofsReply{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[26]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1933,7 +1994,7 @@ func (x *AskProofsReply) String() string {
 func (*AskProofsReply) ProtoMessage() {}
 
 func (x *AskProofsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[26]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1946,7 +2007,7 @@ func (x *AskProofsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskProofsReply.ProtoReflect.Descriptor instead.
 func (*AskProofsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{26}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AskProofsReply) GetProber() string {
@@ -1984,7 +2045,7 @@ type RecordProof struct {
 
 func (x *RecordProof) Reset() {
 	*x = RecordProof{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[27]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1996,7 +2057,7 @@ func (x *RecordProof) String() string {
 func (*RecordProof) ProtoMessage() {}
 
 func (x *RecordProof) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[27]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2009,7 +2070,7 @@ func (x *RecordProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProof.ProtoReflect.Descriptor instead.
 func (*RecordProof) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{27}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RecordProof) GetTask() string {
@@ -2054,7 +2115,7 @@ type SetFreeze struct {
 
 func (x *SetFreeze) Reset() {
 	*x = SetFreeze{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[28]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2066,7 +2127,7 @@ func (x *SetFreeze) String() string {
 func (*SetFreeze) ProtoMessage() {}
 
 func (x *SetFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[28]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2079,7 +2140,7 @@ func (x *SetFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFreeze.ProtoReflect.Descriptor instead.
 func (*SetFreeze) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{28}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SetFreeze) GetScope() string {
@@ -2120,7 +2181,7 @@ type AlarmFreeze struct {
 
 func (x *AlarmFreeze) Reset() {
 	*x = AlarmFreeze{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[29]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2132,7 +2193,7 @@ func (x *AlarmFreeze) String() string {
 func (*AlarmFreeze) ProtoMessage() {}
 
 func (x *AlarmFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[29]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2145,7 +2206,7 @@ func (x *AlarmFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmFreeze.ProtoReflect.Descriptor instead.
 func (*AlarmFreeze) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{29}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AlarmFreeze) GetScope() string {
@@ -2262,7 +2323,12 @@ const file_cluster_v1_fleet_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\"e\n" +
 	"\vReplaceNode\x125\n" +
 	"\x05token\x18\x01 \x01(\v2\x1f.csm.cluster.v1.CreateNodeTokenR\x05token\x12\x1f\n" +
-	"\x06reason\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\"l\n" +
+	"\x06reason\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\"o\n" +
+	"\x0fRecordNodeTheft\x12\x1b\n" +
+	"\x04node\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12 \n" +
+	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x1d\n" +
+	"\n" +
+	"revoked_ms\x18\x03 \x01(\x03R\trevokedMs\"l\n" +
 	"\x0eRequestRenewal\x12\x1b\n" +
 	"\x04node\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12\x1c\n" +
 	"\x05store\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x05store\x12\x1f\n" +
@@ -2346,7 +2412,7 @@ func file_cluster_v1_fleet_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_fleet_proto_rawDescData
 }
 
-var file_cluster_v1_fleet_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_cluster_v1_fleet_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_cluster_v1_fleet_proto_goTypes = []any{
 	(*CreateCluster)(nil),       // 0: csm.cluster.v1.CreateCluster
 	(*UpdateCluster)(nil),       // 1: csm.cluster.v1.UpdateCluster
@@ -2365,39 +2431,40 @@ var file_cluster_v1_fleet_proto_goTypes = []any{
 	(*SetAgentState)(nil),       // 14: csm.cluster.v1.SetAgentState
 	(*Forget)(nil),              // 15: csm.cluster.v1.Forget
 	(*ReplaceNode)(nil),         // 16: csm.cluster.v1.ReplaceNode
-	(*RequestRenewal)(nil),      // 17: csm.cluster.v1.RequestRenewal
-	(*RequestRenewalReply)(nil), // 18: csm.cluster.v1.RequestRenewalReply
-	(*CycleLinks)(nil),          // 19: csm.cluster.v1.CycleLinks
-	(*CycleLinksReply)(nil),     // 20: csm.cluster.v1.CycleLinksReply
-	(*SetNodeNames)(nil),        // 21: csm.cluster.v1.SetNodeNames
-	(*ClaimMove)(nil),           // 22: csm.cluster.v1.ClaimMove
-	(*ClaimMoveReply)(nil),      // 23: csm.cluster.v1.ClaimMoveReply
-	(*CompleteMove)(nil),        // 24: csm.cluster.v1.CompleteMove
-	(*AskProofs)(nil),           // 25: csm.cluster.v1.AskProofs
-	(*AskProofsReply)(nil),      // 26: csm.cluster.v1.AskProofsReply
-	(*RecordProof)(nil),         // 27: csm.cluster.v1.RecordProof
-	(*SetFreeze)(nil),           // 28: csm.cluster.v1.SetFreeze
-	(*AlarmFreeze)(nil),         // 29: csm.cluster.v1.AlarmFreeze
-	(*v1.Names)(nil),            // 30: csm.agent.v1.Names
-	(*Fault)(nil),               // 31: csm.cluster.v1.Fault
-	(*v1.ClaimMoveRequest)(nil), // 32: csm.agent.v1.ClaimMoveRequest
-	(v1.MoveOutcome)(0),         // 33: csm.agent.v1.MoveOutcome
-	(*v1.Proof)(nil),            // 34: csm.agent.v1.Proof
-	(*v1.Port)(nil),             // 35: csm.agent.v1.Port
+	(*RecordNodeTheft)(nil),     // 17: csm.cluster.v1.RecordNodeTheft
+	(*RequestRenewal)(nil),      // 18: csm.cluster.v1.RequestRenewal
+	(*RequestRenewalReply)(nil), // 19: csm.cluster.v1.RequestRenewalReply
+	(*CycleLinks)(nil),          // 20: csm.cluster.v1.CycleLinks
+	(*CycleLinksReply)(nil),     // 21: csm.cluster.v1.CycleLinksReply
+	(*SetNodeNames)(nil),        // 22: csm.cluster.v1.SetNodeNames
+	(*ClaimMove)(nil),           // 23: csm.cluster.v1.ClaimMove
+	(*ClaimMoveReply)(nil),      // 24: csm.cluster.v1.ClaimMoveReply
+	(*CompleteMove)(nil),        // 25: csm.cluster.v1.CompleteMove
+	(*AskProofs)(nil),           // 26: csm.cluster.v1.AskProofs
+	(*AskProofsReply)(nil),      // 27: csm.cluster.v1.AskProofsReply
+	(*RecordProof)(nil),         // 28: csm.cluster.v1.RecordProof
+	(*SetFreeze)(nil),           // 29: csm.cluster.v1.SetFreeze
+	(*AlarmFreeze)(nil),         // 30: csm.cluster.v1.AlarmFreeze
+	(*v1.Names)(nil),            // 31: csm.agent.v1.Names
+	(*Fault)(nil),               // 32: csm.cluster.v1.Fault
+	(*v1.ClaimMoveRequest)(nil), // 33: csm.agent.v1.ClaimMoveRequest
+	(v1.MoveOutcome)(0),         // 34: csm.agent.v1.MoveOutcome
+	(*v1.Proof)(nil),            // 35: csm.agent.v1.Proof
+	(*v1.Port)(nil),             // 36: csm.agent.v1.Port
 }
 var file_cluster_v1_fleet_proto_depIdxs = []int32{
-	30, // 0: csm.cluster.v1.CreateNodeToken.names:type_name -> csm.agent.v1.Names
+	31, // 0: csm.cluster.v1.CreateNodeToken.names:type_name -> csm.agent.v1.Names
 	3,  // 1: csm.cluster.v1.CreateNetworkToken.token:type_name -> csm.cluster.v1.CreateNodeToken
-	30, // 2: csm.cluster.v1.JoinNode.names:type_name -> csm.agent.v1.Names
-	31, // 3: csm.cluster.v1.JoinNodeReply.refused:type_name -> csm.cluster.v1.Fault
+	31, // 2: csm.cluster.v1.JoinNode.names:type_name -> csm.agent.v1.Names
+	32, // 3: csm.cluster.v1.JoinNodeReply.refused:type_name -> csm.cluster.v1.Fault
 	9,  // 4: csm.cluster.v1.AgentConnected.report:type_name -> csm.cluster.v1.AgentReported
 	3,  // 5: csm.cluster.v1.ReplaceNode.token:type_name -> csm.cluster.v1.CreateNodeToken
-	30, // 6: csm.cluster.v1.SetNodeNames.names:type_name -> csm.agent.v1.Names
-	32, // 7: csm.cluster.v1.ClaimMove.request:type_name -> csm.agent.v1.ClaimMoveRequest
-	33, // 8: csm.cluster.v1.CompleteMove.outcome:type_name -> csm.agent.v1.MoveOutcome
-	34, // 9: csm.cluster.v1.CompleteMove.proofs:type_name -> csm.agent.v1.Proof
-	35, // 10: csm.cluster.v1.AskProofs.ports:type_name -> csm.agent.v1.Port
-	34, // 11: csm.cluster.v1.RecordProof.proof:type_name -> csm.agent.v1.Proof
+	31, // 6: csm.cluster.v1.SetNodeNames.names:type_name -> csm.agent.v1.Names
+	33, // 7: csm.cluster.v1.ClaimMove.request:type_name -> csm.agent.v1.ClaimMoveRequest
+	34, // 8: csm.cluster.v1.CompleteMove.outcome:type_name -> csm.agent.v1.MoveOutcome
+	35, // 9: csm.cluster.v1.CompleteMove.proofs:type_name -> csm.agent.v1.Proof
+	36, // 10: csm.cluster.v1.AskProofs.ports:type_name -> csm.agent.v1.Port
+	35, // 11: csm.cluster.v1.RecordProof.proof:type_name -> csm.agent.v1.Proof
 	12, // [12:12] is the sub-list for method output_type
 	12, // [12:12] is the sub-list for method input_type
 	12, // [12:12] is the sub-list for extension type_name
@@ -2418,7 +2485,7 @@ func file_cluster_v1_fleet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_fleet_proto_rawDesc), len(file_cluster_v1_fleet_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -184,6 +184,113 @@ func (x *StartRotationReply) GetName() string {
 	return ""
 }
 
+// StartEviction starts the rotation of a peer CA that shuts former nodes out. If it runs already, its pace and reason change.
+type StartEviction struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Reason  string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Rest between two waves.
+	BakeMs        int64 `protobuf:"varint,3,opt,name=bake_ms,json=bakeMs,proto3" json:"bake_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StartEviction) Reset() {
+	*x = StartEviction{}
+	mi := &file_cluster_v1_rotation_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StartEviction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StartEviction) ProtoMessage() {}
+
+func (x *StartEviction) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_rotation_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StartEviction.ProtoReflect.Descriptor instead.
+func (*StartEviction) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *StartEviction) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *StartEviction) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *StartEviction) GetBakeMs() int64 {
+	if x != nil {
+		return x.BakeMs
+	}
+	return 0
+}
+
+// StopEviction ends such a rotation where it stands, because the cluster has no node left to change.
+type StopEviction struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StopEviction) Reset() {
+	*x = StopEviction{}
+	mi := &file_cluster_v1_rotation_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StopEviction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StopEviction) ProtoMessage() {}
+
+func (x *StopEviction) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_rotation_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StopEviction.ProtoReflect.Descriptor instead.
+func (*StopEviction) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *StopEviction) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 // AdvanceRotation lets the state decide whether to open waves, enter the next phase, or wait. It is safe at any time.
 type AdvanceRotation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -194,7 +301,7 @@ type AdvanceRotation struct {
 
 func (x *AdvanceRotation) Reset() {
 	*x = AdvanceRotation{}
-	mi := &file_cluster_v1_rotation_proto_msgTypes[2]
+	mi := &file_cluster_v1_rotation_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +313,7 @@ func (x *AdvanceRotation) String() string {
 func (*AdvanceRotation) ProtoMessage() {}
 
 func (x *AdvanceRotation) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_rotation_proto_msgTypes[2]
+	mi := &file_cluster_v1_rotation_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +326,7 @@ func (x *AdvanceRotation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRotation.ProtoReflect.Descriptor instead.
 func (*AdvanceRotation) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{2}
+	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *AdvanceRotation) GetName() string {
@@ -239,7 +346,7 @@ type AdvanceRotationReply struct {
 
 func (x *AdvanceRotationReply) Reset() {
 	*x = AdvanceRotationReply{}
-	mi := &file_cluster_v1_rotation_proto_msgTypes[3]
+	mi := &file_cluster_v1_rotation_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -251,7 +358,7 @@ func (x *AdvanceRotationReply) String() string {
 func (*AdvanceRotationReply) ProtoMessage() {}
 
 func (x *AdvanceRotationReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_rotation_proto_msgTypes[3]
+	mi := &file_cluster_v1_rotation_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -264,7 +371,7 @@ func (x *AdvanceRotationReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRotationReply.ProtoReflect.Descriptor instead.
 func (*AdvanceRotationReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *AdvanceRotationReply) GetAction() string {
@@ -289,7 +396,7 @@ type ControlRotation struct {
 
 func (x *ControlRotation) Reset() {
 	*x = ControlRotation{}
-	mi := &file_cluster_v1_rotation_proto_msgTypes[4]
+	mi := &file_cluster_v1_rotation_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -301,7 +408,7 @@ func (x *ControlRotation) String() string {
 func (*ControlRotation) ProtoMessage() {}
 
 func (x *ControlRotation) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_rotation_proto_msgTypes[4]
+	mi := &file_cluster_v1_rotation_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -314,7 +421,7 @@ func (x *ControlRotation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRotation.ProtoReflect.Descriptor instead.
 func (*ControlRotation) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ControlRotation) GetName() string {
@@ -359,7 +466,7 @@ type RetireRotation struct {
 
 func (x *RetireRotation) Reset() {
 	*x = RetireRotation{}
-	mi := &file_cluster_v1_rotation_proto_msgTypes[5]
+	mi := &file_cluster_v1_rotation_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -371,7 +478,7 @@ func (x *RetireRotation) String() string {
 func (*RetireRotation) ProtoMessage() {}
 
 func (x *RetireRotation) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_rotation_proto_msgTypes[5]
+	mi := &file_cluster_v1_rotation_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -384,7 +491,7 @@ func (x *RetireRotation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetireRotation.ProtoReflect.Descriptor instead.
 func (*RetireRotation) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RetireRotation) GetName() string {
@@ -429,7 +536,7 @@ type SetAsideMember struct {
 
 func (x *SetAsideMember) Reset() {
 	*x = SetAsideMember{}
-	mi := &file_cluster_v1_rotation_proto_msgTypes[6]
+	mi := &file_cluster_v1_rotation_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -441,7 +548,7 @@ func (x *SetAsideMember) String() string {
 func (*SetAsideMember) ProtoMessage() {}
 
 func (x *SetAsideMember) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_rotation_proto_msgTypes[6]
+	mi := &file_cluster_v1_rotation_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +561,7 @@ func (x *SetAsideMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideMember.ProtoReflect.Descriptor instead.
 func (*SetAsideMember) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_rotation_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetAsideMember) GetName() string {
@@ -504,6 +611,12 @@ const file_cluster_v1_rotation_proto_rawDesc = "" +
 	"\x04keep\x18\x8d\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\x10R\x04keep\x12\x15\n" +
 	"\x05peers\x18\xe6\x01 \x01(\bR\x05peers\"1\n" +
 	"\x12StartRotationReply\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\"l\n" +
+	"\rStartEviction\x12!\n" +
+	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12\x1f\n" +
+	"\x06reason\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\x12\x17\n" +
+	"\abake_ms\x18\x03 \x01(\x03R\x06bakeMs\"+\n" +
+	"\fStopEviction\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\".\n" +
 	"\x0fAdvanceRotation\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\"6\n" +
@@ -543,15 +656,17 @@ func file_cluster_v1_rotation_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_rotation_proto_rawDescData
 }
 
-var file_cluster_v1_rotation_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_cluster_v1_rotation_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_cluster_v1_rotation_proto_goTypes = []any{
 	(*StartRotation)(nil),        // 0: csm.cluster.v1.StartRotation
 	(*StartRotationReply)(nil),   // 1: csm.cluster.v1.StartRotationReply
-	(*AdvanceRotation)(nil),      // 2: csm.cluster.v1.AdvanceRotation
-	(*AdvanceRotationReply)(nil), // 3: csm.cluster.v1.AdvanceRotationReply
-	(*ControlRotation)(nil),      // 4: csm.cluster.v1.ControlRotation
-	(*RetireRotation)(nil),       // 5: csm.cluster.v1.RetireRotation
-	(*SetAsideMember)(nil),       // 6: csm.cluster.v1.SetAsideMember
+	(*StartEviction)(nil),        // 2: csm.cluster.v1.StartEviction
+	(*StopEviction)(nil),         // 3: csm.cluster.v1.StopEviction
+	(*AdvanceRotation)(nil),      // 4: csm.cluster.v1.AdvanceRotation
+	(*AdvanceRotationReply)(nil), // 5: csm.cluster.v1.AdvanceRotationReply
+	(*ControlRotation)(nil),      // 6: csm.cluster.v1.ControlRotation
+	(*RetireRotation)(nil),       // 7: csm.cluster.v1.RetireRotation
+	(*SetAsideMember)(nil),       // 8: csm.cluster.v1.SetAsideMember
 }
 var file_cluster_v1_rotation_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
@@ -572,7 +687,7 @@ func file_cluster_v1_rotation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_rotation_proto_rawDesc), len(file_cluster_v1_rotation_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

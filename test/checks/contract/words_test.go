@@ -150,7 +150,7 @@ const otherFlags = `
 	renews repeat-after replace replicas report request require-policy resolve-after resolver resource rest restart result
 	retire retry-login revocation revoke role rolled-back rollout root rule run-as runs same-person scope script second-key
 	secret secret-file security self-renewal send serve server server-key service service-account service-account-dir severity share
-	signatures show since skip source start state state-dir status stay store store-as stores strict subject sum superuser system
+	signatures show since skip source start state state-dir status stay stolen store store-as stores strict subject sum superuser system
 	table template temporary tenant timeout title tls-port to token token-file trust trust-file trust-rule try-default-password
 	type upload-dir uri url usage uses vault-key verbose verify verify-endpoints version wait warning web-url why width wildcards whole-racks window windows
 	wait-agents wait-ready withdraw witness work-dir workers yes`

@@ -40,6 +40,7 @@ func TestEveryRunbookIsRehearsed(t *testing.T) {
 	rehearsed = append(rehearsed, "vault-out")       // by TestTheRunbookOfVault
 	rehearsed = append(rehearsed, "ca-expired")      // by TestAnExpiredSystemCAAndRootComeBack
 	rehearsed = append(rehearsed, "system-key-lost") // by TestTheSystemCAMovesIntoAnHSMAndOutlivesItsLoss
+	rehearsed = append(rehearsed, "node-stolen")     // by TestAStolenHostThatIsGoneTakesOneCommand
 	for _, b := range ofTheControlPlane {
 		rehearsed = append(rehearsed, b.name)
 	}

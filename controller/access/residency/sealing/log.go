@@ -93,7 +93,8 @@ func keepsReason(command proto.Message) bool {
 	switch command.(type) {
 	case *clusterv1.RequestApproval, *clusterv1.DecideApproval, *clusterv1.PlaceLegalHold, *clusterv1.SetTenantState,
 		*clusterv1.StartJob, *clusterv1.RetryJob, *clusterv1.SetRules, *clusterv1.StartRollout, *clusterv1.StartRotation,
-		*clusterv1.StartMigration, *clusterv1.StartDrill, *clusterv1.ScheduleDrill, *clusterv1.ShredScope, *clusterv1.BindTenant:
+		*clusterv1.StartMigration, *clusterv1.StartDrill, *clusterv1.ScheduleDrill, *clusterv1.ShredScope, *clusterv1.BindTenant,
+		*clusterv1.StartEviction:
 		return true
 	}
 	return false

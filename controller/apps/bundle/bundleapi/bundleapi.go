@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -43,7 +44,8 @@ func Feature(s *lifecycle.Service) feature.Feature {
 		Loops: []feature.Loop{{Name: "end bundles", AfterRestore: feature.Live, Leader: true, ByTenant: true, Every: time.Second,
 			Rest: 100 * time.Millisecond,
 			Wake: []string{bundle.EndingSignal}, Run: s.Sweep},
-			{Name: "end the bundles of nodes", AfterRestore: feature.Held, Leader: true, Every: time.Minute, Run: s.SweepNodes}},
+			{Name: "end the bundles of nodes", AfterRestore: feature.Held, Leader: true, Every: time.Minute,
+				Wake: []string{removal.EndSignal}, Run: s.SweepNodes}},
 		Conditions: conditions(s),
 		Metrics:    []feature.Metrics{metrics(s)},
 	}

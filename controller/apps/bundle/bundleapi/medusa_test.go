@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -161,4 +162,21 @@ func TestTheBundleOfANodeEndsWithItsUse(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAStolenKeyEndsMedusasFilesAndTheNodeGetsNewOnes(t *testing.T) {
+	n := newMedusaNode(t)
+	n.agent.Install()
+	n.expect("at first", true, 1)
+
+	n.post(n.world.Ada, fmt.Sprintf("/v1/tenants/default/certificates/%x:revoke", n.agent.Store.LeafSha256), fields{"reason": "keyCompromise"}, 200, "")
+	n.world.RunLoop("end the bundles of nodes")
+	if got := len(n.bundle().Live()); got != 0 {
+		t.Fatalf("got %d live versions, want none", got)
+	}
+
+	n.world.Pass(time.Minute)
+	n.expect("after the theft", true, 1)
+	n.world.RunLoop("end the bundles of nodes")
+	n.expect("after the next sweep", false, 1)
 }

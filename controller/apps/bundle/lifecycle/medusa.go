@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -213,7 +214,8 @@ func (s *Service) revokeWhere(ctx context.Context, b bundle.Bundle, actor string
 	return nil
 }
 
-// SweepNodes revokes the bundles of removed nodes, and those that Medusa no longer uses. The leader runs it.
+// SweepNodes revokes the bundles of removed nodes, those that Medusa no longer uses, and the versions that a replaced or stolen
+// host has. The leader runs it.
 func (s *Service) SweepNodes(ctx context.Context) error {
 	all, err := state.Read(ctx, s.Store, bundle.ListOpen)
 	if err != nil {
@@ -244,11 +246,35 @@ func (s *Service) sweepCluster(ctx context.Context, cluster string, bundles []bu
 		byName[n.Name] = n
 	}
 
+	ends, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]removal.End, error) {
+		return removal.Ends(ctx, q, cluster, s.Clock.Now())
+	})
+	if err != nil {
+		return err
+	}
+
 	for _, b := range bundles {
 		if why := whyUnused(byName[b.Owner], s.Clock.Since(b.Newest().CreateTime)); why != "" {
-			if err := s.Revoke(ctx, b.Name, why, systemActor); err != nil {
-				return fmt.Errorf("revoke %s: %w", b.Name, err)
-			}
+			err = s.Revoke(ctx, b.Name, why, systemActor)
+		} else {
+			err = s.revokeEnded(ctx, b, ends)
+		}
+		if err != nil {
+			return fmt.Errorf("revoke %s: %w", b.Name, err)
+		}
+	}
+	return nil
+}
+
+// revokeEnded covers a node that lives on under its name. Its agent then asks for new files.
+func (s *Service) revokeEnded(ctx context.Context, b bundle.Bundle, ends []removal.End) error {
+	for _, v := range b.Live() {
+		at := slices.IndexFunc(ends, func(e removal.End) bool { return e.Node == b.Owner && !v.CreateTime.After(e.Time) })
+		if at < 0 {
+			continue
+		}
+		if err := s.RevokeVersion(ctx, b.Name, v.Number, "its node was "+string(ends[at].Cause), systemActor); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
@@ -23,12 +25,15 @@ type api struct {
 	Deps
 }
 
-// Feature returns the routes, the metrics and the leader's loop of rotations.
+// Feature returns the routes, the metrics and the leader's loops of rotations.
 func Feature(d Deps) feature.Feature {
+	evictor := &rotation.Evictor{Rotations: d.Rotations}
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
-		Diagnose: d.Rotations.Waits,
-		Loops: []feature.Loop{{Name: "carry on rotations", AfterRestore: feature.Held, Leader: true, Every: time.Second, Sparing: true,
-			Run: d.Rotations.Watch}}}
+		Conditions: evictor.Conditions, Diagnose: d.Rotations.Waits,
+		Loops: []feature.Loop{
+			{Name: "carry on rotations", AfterRestore: feature.Held, Leader: true, Every: time.Second, Sparing: true, Run: d.Rotations.Watch},
+			{Name: "shut out former peers", AfterRestore: feature.Held, Leader: true, ByTenant: true, Sparing: true, Every: 10 * time.Second,
+				Rest: time.Second, Wake: []string{removal.EndSignal, record.RunEndSignal}, Run: evictor.Run}}}
 }
 
 func (d Deps) routes(a *rest.API) {

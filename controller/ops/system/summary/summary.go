@@ -91,10 +91,13 @@ func (f Facts) describeExposures() *safety.Rule {
 func (f Facts) Safety() (*safety.Verdict, *safety.Rule) {
 	c := safety.Cluster{Name: resource.Last(f.Cluster.Name)}
 	for _, n := range f.Nodes {
-		if !n.Removed {
+		if !n.Removed && !n.Pending { // Members counts a node without an agent if it is in the ring
 			n.Safety.Observed = n.Safety.Observed && f.Current && n.Liveness == nodehealth.Running
 			c.Nodes = append(c.Nodes, n.Safety.Accepting(f.Declared.Accepts))
 		}
+	}
+	if isAwaited := slices.ContainsFunc(f.Nodes, func(n fleet.Outline) bool { return n.Pending }); isAwaited && (len(c.Nodes) == 0 || f.Members == 0) {
+		c.Nodes = append(c.Nodes, safety.Node{})
 	}
 	if len(c.Nodes) == 0 || f.Cluster.Released != nil {
 		return nil, nil

@@ -1785,8 +1785,8 @@ func RejoinNode(name string, body api.RejoinBody) Request[api.JoinToken] {
 	return request[api.JoinToken]("POST", named(name, ":rejoin", "tenants/{tenant}/clusters/{cluster}/nodes/{node}"), body, nil)
 }
 
-// RemoveNode: Remove a node: revoke its agent's identity; files on the node stay, and it can only join again with a rejoin token.
-func RemoveNode(name string, body api.ReasonBody) Request[api.Node] {
+// RemoveNode: Remove a node, and end its access to the cluster.
+func RemoveNode(name string, body api.RemoveBody) Request[api.Node] {
 	return request[api.Node]("POST", named(name, ":remove", "tenants/{tenant}/clusters/{cluster}/nodes/{node}"), body, nil)
 }
 

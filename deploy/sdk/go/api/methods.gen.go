@@ -1709,8 +1709,8 @@ func (m Methods) RejoinNode(ctx context.Context, tenant, cluster, node string, b
 	return callJSON[JoinToken](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/nodes/%s:rejoin", tenant, cluster, node), body, opts)
 }
 
-// RemoveNode: Remove a node: revoke its agent's identity; files on the node stay, and it can only join again with a rejoin token.
-func (m Methods) RemoveNode(ctx context.Context, tenant, cluster, node string, body ReasonBody, opts ...option.Option) (*Node, error) {
+// RemoveNode: Remove a node, and end its access to the cluster.
+func (m Methods) RemoveNode(ctx context.Context, tenant, cluster, node string, body RemoveBody, opts ...option.Option) (*Node, error) {
 	return callJSON[Node](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/nodes/%s:remove", tenant, cluster, node), body, opts)
 }
 

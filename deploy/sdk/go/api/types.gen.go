@@ -3285,6 +3285,11 @@ type RemedyCommand struct {
 	Tenant  string `json:"tenant,omitzero"`
 }
 
+type RemoveBody struct {
+	Reason *string `json:"reason,omitzero"` // for the audit entry
+	Stolen *bool   `json:"stolen,omitzero"` // its disk or keys may be in other hands: revoke its certificates and join tokens, and replace the peer CA at once
+}
+
 type RemoveControllerRequest struct {
 	Reason string `json:"reason"`
 }
@@ -3809,6 +3814,7 @@ type Rotated struct {
 type Rotation struct {
 	AuthorityAfter  string            `json:"authorityAfter"`
 	AuthorityBefore string            `json:"authorityBefore"`
+	Automatic       bool              `json:"automatic,omitzero"`   // CSM started it to shut out former nodes; it retires by itself
 	ClosesLinks     bool              `json:"closesLinks,omitzero"` // CSM is closing the old internode connections
 	Cluster         string            `json:"cluster"`
 	CreateTime      time.Time         `json:"createTime"`

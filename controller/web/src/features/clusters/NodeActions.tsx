@@ -100,7 +100,18 @@ export function NodeActions({ node }: { node: Node }) {
         danger
         hidden={!joined}
         doneText="Removed the node"
-        description="CSM stops renewing this node. It does not decommission it in Cassandra."
+        description="CSM ends this node’s access to the cluster. It does not decommission it in Cassandra."
+      />
+      <Action
+        {...dialog('Report as stolen')}
+        operation={api.removeNode}
+        danger
+        hidden={state === 'pending'}
+        doneText="Revoked the node’s keys. If the host is still yours, choose Join again."
+        description="For a disk or a host that is in other hands, or was copied. CSM removes the node and ends all that it holds."
+        fields={[reasonField]}
+        body={({ reason }) => ({ reason, stolen: true })}
+        command={(values) => command('remove', values, '--stolen')}
       />
       <Action
         {...simple('forget')}

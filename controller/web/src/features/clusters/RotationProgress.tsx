@@ -30,8 +30,12 @@ const backward = [
 const outgoing = ({ phase, authorityBefore, authorityAfter }: Rotation) =>
   phase.startsWith('undo') ? authorityAfter : authorityBefore
 
-function stepsOf({ phase }: Rotation): Step[] {
-  const phases = phase.startsWith('undo') ? backward : forward
+const automaticForward = forward.map((step) =>
+  step.phase === 'reissued' ? { ...step, detail: 'CSM retires the old CA' } : step,
+)
+
+function stepsOf({ phase, automatic }: Rotation): Step[] {
+  const phases = phase.startsWith('undo') ? backward : automatic ? automaticForward : forward
   const current = phases.findIndex((step) => step.phase === phase)
   return phases.map((step, i) => ({
     ...step,
@@ -143,7 +147,7 @@ function Retire({ rotation }: { rotation: Rotation }) {
       small
       primary
       danger
-      hidden={rotation.phase !== 'reissued'}
+      hidden={rotation.phase !== 'reissued' || rotation.automatic}
       title={`Retire ${lastId(rotation.authorityBefore)} from ${lastId(rotation.cluster)}`}
       description="The nodes stop trusting the old CA. After this you cannot roll back."
       {...(rotation.kind === 'takeover' && {

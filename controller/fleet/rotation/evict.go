@@ -1,0 +1,143 @@
+package rotation
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+// This file ends an automatic rotation: each member closes the connections that a former peer may hold, and no others.
+
+// maxGroup is the bound of agentv1.PeerGroup.
+const maxGroup = 2000
+
+// evictOrEnd asks the members of one rack at a time. Behind NAT, the connections of members look like those of strangers, and a query
+// must not lose the messages of two replicas. It is pure.
+func evictOrEnd(v View) Decision {
+	var reasons []Reason
+	var due []Member
+	isBusy := false
+	for _, m := range v.Members {
+		if !v.needsEviction(m) {
+			continue
+		}
+
+		r, mayAsk := m.explainEviction()
+		if mayAsk {
+			due = append(due, m)
+		}
+		reasons, isBusy = append(reasons, r), isBusy || m.Cycling
+	}
+
+	switch {
+	case len(reasons) == 0:
+		return Decision{Action: Enter, Next: phases.Done}
+	case isBusy || len(due) == 0:
+		return Decision{Action: Wait, Reasons: reasons}
+	}
+
+	due = inRackOf(due[0], due)
+	return Decision{Action: Cycle, Stage: ring.Strangers, Nodes: due[:min(len(due), v.redialWidth())], Reasons: reasons}
+}
+
+// needsEviction does not trust a count of zero, which may be older than the member's last reload.
+func (v View) needsEviction(m Member) bool {
+	isWaived := v.LinksAccepted || v.ByRestart
+	isEvicted := m.closing.isDone && m.closing.stage == ring.Strangers
+	return m.isGated() && !isWaived && !isEvicted
+}
+
+// explainEviction says why a member's connections are still in doubt, and whether it can be asked to close them now.
+func (m Member) explainEviction() (r Reason, mayAsk bool) {
+	r = Reason{Code: "strangers", Node: m.Name, Message: "may still have connections of a former node", Remedy: "wait: the nodes take turns"}
+	restart := "restart Cassandra there. To leave them open: `" + resumeCommand(exceptLinks) + "`"
+
+	switch {
+	case m.OldLinks < 0:
+		r.Obstacle, r.Message, r.Remedy = linksFailed, "cannot list its connections"+detailSuffix(m.Links), restart
+	case m.Cycling && m.Links != "":
+		r.Message += detailSuffix(m.Links)
+		r.Remedy = "wait. If it streams, and that may fail: `" + resumeCommand(relaxStreams) + "`"
+	case m.Cycling:
+	case m.closing.hasFailed && !m.closing.hasLapsed:
+		r.Obstacle, r.Message = linksFailed, "cannot close the connections of a former node"+detailSuffix(m.Links)
+		r.Remedy = "correct the cause and run `csm rotation resume --reason ...`, or " + restart
+	default:
+		mayAsk = true
+	}
+	return r, mayAsk
+}
+
+// evictionOrders lists the addresses whose connections stay: those of the members. An address that a former peer has used is left out
+// even if a member has it too, because a copy of the key works from there. That member then connects again.
+func (s *viewLoader) evictionOrders(v View) (*agentv1.LinkOrders, error) {
+	links, err := s.loadLinks()
+	if err != nil {
+		return nil, fmt.Errorf("read the connections of %s: %w", s.r.cluster, err)
+	}
+	former, err := peers.Former(s.ctx, s.q, s.r.cluster, s.now)
+	if err != nil {
+		return nil, err
+	}
+
+	standings, err := move.Standings(s.ctx, s.q, s.r.cluster, s.now)
+	if err != nil {
+		return nil, fmt.Errorf("read the nodes of %s: %w", s.r.cluster, err)
+	}
+
+	var suspects []string
+	for _, p := range former {
+		n := move.StandingOf(standings, p.Node)
+		if p.Why == removal.Stolen || n != nil && n.Agent == record.Revoked { // otherwise its successor has reported the addresses
+			suspects = append(suspects, p.Node)
+		}
+	}
+
+	o := &agentv1.LinkOrders{Method: agentv1.LinkMethod_LINK_METHOD_EVICT, Urgent: v.waives(relaxStreams)}
+	for some := range slices.Chunk(keptAddresses(v.Members, links, suspects), maxGroup) {
+		o.Groups = append(o.Groups, &agentv1.PeerGroup{Addresses: some})
+	}
+	return o, nil
+}
+
+// keptAddresses takes the full names of the suspects. It is pure.
+func keptAddresses(members []Member, links map[string]ring.NodeLinks, suspects []string) (out [][]byte) {
+	gossip := map[string]string{}
+	kept := map[netip.Addr]bool{}
+	for _, m := range members {
+		gossip[m.Node] = m.Address
+		for _, address := range addressesOf(m.Address, links[m.Node]) {
+			kept[address] = true
+		}
+	}
+
+	for _, node := range suspects {
+		for _, address := range addressesOf(gossip[node], links[node]) {
+			delete(kept, address)
+		}
+	}
+
+	for _, address := range slices.SortedFunc(maps.Keys(kept), netip.Addr.Compare) {
+		out = append(out, address.AsSlice())
+	}
+	return out
+}
+
+// addressesOf returns where a node listens, and from where it dials.
+func addressesOf(gossip string, l ring.NodeLinks) (all []netip.Addr) {
+	for _, text := range append([]string{gossip, l.Listen.String()}, l.Sources...) {
+		if address, err := netip.ParseAddr(text); err == nil && !address.IsUnspecified() {
+			all = append(all, address.Unmap())
+		}
+	}
+	return all
+}
