@@ -28,15 +28,29 @@ type ownAttempt struct {
 
 // Begin announces an attempt on the node with that address.
 func (o *OwnAttempts) Begin(protection string, host netip.Addr, now func() time.Time) (done func()) {
+	end := o.begin(protection, host, now)
+	return func() { end(true) }
+}
+
+// BeginLogin announces a login with a password that the controllers may have replaced since it last worked.
+func (o *OwnAttempts) BeginLogin(role string, host netip.Addr, now func() time.Time) (done func(isRefused bool)) {
+	return o.begin(loginOf(role), host, now)
+}
+
+func loginOf(role string) string { return "login of " + role }
+
+func (o *OwnAttempts) begin(protection string, host netip.Addr, now func() time.Time) (done func(leavesEntry bool)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
 	a := &ownAttempt{protection: protection, host: host, begin: now().Truncate(time.Millisecond)}
 	o.open = append(o.open[max(len(o.open)+1-maxOwnAttempts, 0):], a)
-	return func() {
+	return func(leavesEntry bool) {
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		a.end = now()
+		if a.end = now(); !leavesEntry {
+			o.open = slices.DeleteFunc(o.open, func(other *ownAttempt) bool { return other == a })
+		}
 	}
 }
 
@@ -63,9 +77,11 @@ func (o *OwnAttempts) excuses(e entry) bool {
 func protectionTriedBy(e entry) string {
 	switch e.kind {
 	case "LOGIN_ERROR":
-		if m := loginName.FindStringSubmatch(e.operation); m == nil || m[1] == tlschange.DefaultRole {
+		m := loginName.FindStringSubmatch(e.operation)
+		if m == nil || m[1] == tlschange.DefaultRole {
 			return tlschange.NoDefaultPassword
 		}
+		return loginOf(m[1])
 	case "UNAUTHORIZED_ATTEMPT":
 		if m := missingPermission.FindStringSubmatch(e.operation); m != nil && m[2] == "table system_auth.roles" {
 			return tlschange.PermissionsChecked

@@ -31,3 +31,16 @@ func TestAnOwnAttemptExcusesOnlyItsOwnEntry(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyARefusedOwnLoginExcusesAnEntry(t *testing.T) {
+	now := time.Unix(100, 0)
+	e := entry{kind: "LOGIN_ERROR", client: "10.0.0.1", time: now, operation: "LOGIN FAILURE; Provided username csm_agents and/or password are incorrect"}
+
+	for _, isRefused := range []bool{false, true} {
+		var own OwnAttempts
+		own.BeginLogin("csm_agents", netip.MustParseAddr("10.0.0.1"), func() time.Time { return now })(isRefused)
+		if got := own.excuses(e); got != isRefused {
+			t.Errorf("refused %v: got excused %v", isRefused, got)
+		}
+	}
+}

@@ -57,7 +57,9 @@ func (n *Node) openCQL(ctx context.Context, inst *cassandra.Instance) (*cql.Conn
 	case logsInByCertificate(inst):
 		return n.ringLogin.openByCertificate(ctx, inst, o)
 	case shared:
-		return n.ringLogin.open(ctx, inst, o)
+		return n.ringLogin.open(ctx, inst, o, func(role string) func(bool) {
+			return n.protections.own.BeginLogin(role, port.Address, n.o.Clock.Now)
+		})
 	case n.lent != nil && asks:
 		return n.openLent(ctx, o)
 	case conf.Username != "":

@@ -50,12 +50,15 @@ func (l *ringLogin) obtain(ctx context.Context) bool {
 	return l.held != nil
 }
 
-// open logs in. After a refusal it asks once more, because the password may have been replaced.
-func (l *ringLogin) open(ctx context.Context, inst *cassandra.Instance, o cql.Options) (*cql.Conn, error) {
+// open logs in. After a refusal it asks once more, because the password may have been replaced. announce keeps that first
+// refusal out of the security events.
+func (l *ringLogin) open(ctx context.Context, inst *cassandra.Instance, o cql.Options, announce func(role string) func(bool)) (*cql.Conn, error) {
 	for try := 0; try < 2 && l.obtain(ctx); try++ {
 		o.Username, o.Password = l.held.Username, l.held.Password
+		done := announce(o.Username)
 		c, err := cql.Open(ctx, o)
-		if !fault.HasReason(err, "cql-login-refused") {
+		isRefused := fault.HasReason(err, "cql-login-refused")
+		if done(isRefused && try == 0); !isRefused {
 			return c, err
 		}
 

@@ -32,13 +32,15 @@ type End struct {
 // EndSignal fires when an End is recorded.
 const EndSignal = "signals/nodeEnds"
 
-// EndsTable holds each End. The row of an agent cannot, because a later join overwrites its reason.
+// EndsTable holds each End. The row of an agent cannot, because a later join overwrites its reason. host_id is
+// empty if the agent never reported one.
 var EndsTable = state.Migration{Number: 10280, SQL: `
 CREATE TABLE node_ends (
 	node TEXT NOT NULL,
 	incarnation INTEGER NOT NULL,
 	cause TEXT NOT NULL,
 	time_ms INTEGER NOT NULL,
+	host_id TEXT NOT NULL,
 	PRIMARY KEY (node, incarnation, cause, time_ms)
 ) STRICT, WITHOUT ROWID;`}
 
@@ -48,7 +50,8 @@ var EarlierEnds = state.Alteration{Number: 10281, Opens: "a removed, replaced or
 WITH replaced AS (SELECT u.uid, u.incarnation - 1 AS incarnation FROM node_token_uses u JOIN node_tokens t ON t.name = u.token WHERE t.replaces)
 INSERT OR IGNORE INTO node_ends
 SELECT g.node, g.incarnation, iif((g.uid, g.incarnation) IN replaced, 'replaced', 'removed'),
-	max(g.joined_ms, g.transition_ms, coalesce((SELECT max(closed_ms) FROM moves m WHERE m.node = g.node AND m.uid = g.uid AND m.incarnation = g.incarnation), 0))
+	max(g.joined_ms, g.transition_ms, coalesce((SELECT max(closed_ms) FROM moves m WHERE m.node = g.node AND m.uid = g.uid AND m.incarnation = g.incarnation), 0)),
+	coalesce((SELECT host_id FROM ring_seen s JOIN nodes n ON n.name = s.node WHERE n.uid = g.uid AND s.incarnation = g.incarnation), '')
 FROM agents g WHERE g.state = 'revoked'
 	AND ((g.uid, g.incarnation) IN replaced OR NOT EXISTS (SELECT 1 FROM agents n WHERE n.uid = g.uid AND n.incarnation = g.incarnation + 1))
 ORDER BY g.uid, g.incarnation`}
@@ -59,7 +62,9 @@ func RecordEnd(a *state.Apply, e End) error {
 		return nil
 	}
 
-	if _, err := a.Exec(`INSERT OR IGNORE INTO node_ends VALUES (?,?,?,?)`, e.Node, e.Incarnation, string(e.Cause), e.Time.UnixMilli()); err != nil {
+	if _, err := a.Exec(`INSERT OR IGNORE INTO node_ends VALUES (?1, ?2, ?3, ?4,
+		coalesce((SELECT host_id FROM ring_seen WHERE node = ?1 AND incarnation = ?2), ''))`,
+		e.Node, e.Incarnation, string(e.Cause), e.Time.UnixMilli()); err != nil {
 		return fmt.Errorf("record the end of %s: %w", e.Node, err)
 	}
 	a.Touch(state.Signalled, EndSignal)
@@ -109,6 +114,12 @@ func readEnds(ctx context.Context, q state.Querier, below string, now time.Time)
 		}
 	}
 	return recorded, unrecorded, nil
+}
+
+// EndedHosts returns the host IDs of a cluster's removed and replaced nodes. The ring may list one long after its name has gone to another host.
+func EndedHosts(ctx context.Context, q state.Querier, cluster string) ([]string, error) {
+	return state.Collect(ctx, q, state.Text, `SELECT DISTINCT host_id FROM node_ends WHERE `+state.Below("node")+`
+		AND cause <> ?2 AND host_id <> '' ORDER BY host_id`, cluster, string(Stolen))
 }
 
 // Epoch returns a text that changes with each recorded End of a cluster, and is empty before the first. A secret that the nodes share

@@ -264,7 +264,8 @@ func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
 		}
 		switch {
 		case !m.Up && slices.Contains(f.Spec.Aside, m.HostID):
-		case known && n.Agent == record.Revoked && f.Spec.isAutomatic() && (!m.Up || slices.Contains(f.Spec.Aside, m.HostID)):
+		case f.Spec.isAutomatic() && !known && slices.Contains(f.Spec.Aside, m.HostID):
+		case f.Spec.isAutomatic() && known && n.Agent == record.Revoked && (!m.Up || slices.Contains(f.Spec.Aside, m.HostID)):
 		case m.State != "normal" && m.State != "unknown" && !f.Spec.waives("ring-"+m.State):
 			f.Unsettled = append(f.Unsettled,
 				Reason{Code: "ring-" + m.State, Node: name, Message: fmt.Sprintf("%s is %s", who, m.State),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -115,18 +116,36 @@ func forgetEvicted(a *state.Apply, r row) error {
 	return err
 }
 
-// excludeIfRevoked lets an automatic rotation go on without the member that it is to shut out. While that member serves, the ring
+// excludeRevoked lets an automatic rotation go on without the members that it is to shut out. While such a member serves, the ring
 // would lose a replica, so an operator must set it aside.
-func (m *Member) excludeIfRevoked(n *move.Standing) {
-	if m.isRevoked = n != nil && n.Agent == record.Revoked; !m.isRevoked {
-		return
+//
+// That includes a replaced host whose successor has joined. Otherwise the gates would refuse the successor its first certificate.
+func (s *viewLoader) excludeRevoked(members []Member) error {
+	if !s.r.isAutomatic() {
+		return nil
+	}
+	endedHosts, err := removal.EndedHosts(s.ctx, s.q, s.r.cluster)
+	if err != nil {
+		return fmt.Errorf("read the former hosts of %s: %w", s.r.cluster, err)
 	}
 
-	if m.Aside != "" {
-		m.Up = false
-	} else if !m.Up {
-		m.Aside = "its agent is revoked"
+	for i := range members {
+		m := &members[i]
+		if n := move.StandingOf(s.standings, m.Node); n != nil {
+			m.isRevoked = n.Agent == record.Revoked
+		} else {
+			m.isRevoked = slices.Contains(endedHosts, m.HostID)
+		}
+
+		switch {
+		case !m.isRevoked:
+		case m.Aside != "":
+			m.Up = false
+		case !m.Up:
+			m.Aside = "its agent is revoked"
+		}
 	}
+	return nil
 }
 
 // hasAgents reports whether a node of the cluster has an agent that is not revoked.

@@ -142,6 +142,6 @@ func (e eviction) describe(id string, isServing bool) []string {
 		return lines
 	}
 
-	return append(lines, health.Qualify(e.cluster, "to force it: `"+resumeCommand(relaxStreams)+"` can fail a running stream or repair"),
-		health.Qualify(e.cluster, "or `csm rotation set-aside "+id+" --reason ...`, which costs the ring that replica until its agent is back"))
+	return append(lines, "to force it: `csm rotation resume --except streams --reason ...` can fail a running stream or repair",
+		"or `csm rotation set-aside "+id+" --reason ...`, which costs the ring that replica until its agent is back")
 }

@@ -204,10 +204,10 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 				x.Aside = a.Reason
 			}
 		}
-		if s.r.isAutomatic() {
-			x.excludeIfRevoked(move.StandingOf(s.standings, m.Node))
-		}
 		out = append(out, x)
+	}
+	if err := s.excludeRevoked(out); err != nil {
+		return nil, nil, err
 	}
 	outside, err := s.membersOutsideGossip(out, ring.Coordinators, asides, stores, links)
 	return append(out, outside...), ring.Doubts, err

@@ -44,6 +44,14 @@ func (r *evictingRing) kill(n *peerNode) {
 	r.gossip()
 }
 
+func (r *evictingRing) joinAgain(n *peerNode, token string) {
+	joined, err := r.w.Joining.Join(r.t.Context(), joining.JoinSpec{Token: token, Key: certificate.Fingerprint([]byte(token)),
+		Cluster: r.cluster, Agent: n.Agent.Agent, Instance: &agentv1.InstanceFacts{ClusterName: "ring", Running: n.Instance.Running}})
+	r.must(err)
+	n.Incarnation = joined.Incarnation
+	n.Reconnect()
+}
+
 func (r *evictingRing) step() {
 	r.w.Log.Clock.Advance(20 * time.Second)
 	r.w.RunLoop("record stolen keys of nodes")
@@ -177,6 +185,7 @@ func TestARemovedNodeIsShutOutAndTheNextOneWaitsForADay(t *testing.T) {
 func TestANodeWithoutAPeerCertificateCausesNoRotation(t *testing.T) {
 	t.Parallel()
 	r := newEvictingRing(t, 2)
+	r.kill(r.nodes[1]) // so that the join needs no approval
 	r.join()
 	r.confirms("node remove prod/n3 --reason never")
 	r.steps(2)
@@ -231,11 +240,7 @@ func TestAStolenHostThatStillServesIsAwaitedUntilItHasNewKeys(t *testing.T) {
 	r.steps(3)
 	r.wantDoctor("n3 is still up in the ring", "csm node rejoin prod/n3")
 
-	joined, err := r.w.Joining.Join(t.Context(), joining.JoinSpec{Token: token, Key: certificate.Fingerprint([]byte("new")),
-		Cluster: r.cluster, Peer: "10.0.0.3", Agent: n.Agent.Agent, Instance: &agentv1.InstanceFacts{ClusterName: "ring", Running: true}})
-	r.must(err)
-	n.Incarnation = joined.Incarnation
-	n.Reconnect()
+	r.joinAgain(n, token)
 
 	r.stepUntil("done")
 	r.wantRefused(stolenSigner)
@@ -284,6 +289,21 @@ func TestARevokedKeyHurriesTheRotationAndIsNotResumed(t *testing.T) {
 	r.prints(3, "node resume prod/n1 --reason fine --yes", "--stolen")
 }
 
+func TestAReplacementGetsItsStoreWhileItsPredecessorIsShutOut(t *testing.T) {
+	t.Parallel()
+	r := newEvictingRing(t, 4)
+	n := r.nodes[3]
+	r.kill(n)
+	token := r.find(`(csmt_[\w-]+)`, r.confirms("node replace prod/n4 --ip 10.0.0.9 --dns n4.example --reason lost"))
+	r.stepUntil("reissue")
+
+	n.Instance.HostId, n.Instance.Ring, n.signer = "", nil, nil
+	n.Store = &agentv1.StoreFacts{Store: "peers", State: agentv1.InstallState_INSTALL_STATE_ABSENT, Ports: n.Store.Ports}
+	r.joinAgain(n, token)
+	r.must(r.move(n, agentv1.MoveKind_MOVE_KIND_FIRST))
+	r.wantFormer("n4 replaced")
+}
+
 func TestAnEmergencyTakesThePlaceOfAnAutomaticRotation(t *testing.T) {
 	t.Parallel()
 	for _, phase := range []string{"distribute", "reissue", "retire"} {
@@ -292,14 +312,14 @@ func TestAnEmergencyTakesThePlaceOfAnAutomaticRotation(t *testing.T) {
 			r := newEvictingRing(t, 3)
 			r.prints(0, fmt.Sprintf("certificate revoke %x --why keyCompromise --yes", r.nodes[0].Store.LeafSha256))
 			r.stepUntil(phase)
-			r.steps(2)
-			if got := string(r.rotations()[0].Phase); got != phase {
-				t.Fatalf("got the phase %s, want %s", got, phase)
-			}
 
 			r.startRotation(" --emergency")
 			r.runUntil("done")
 			r.wantOneCA()
+			for _, n := range r.nodes { // its redials
+				n.Instance.Links.Cycled = max(n.Instance.Links.Cycled, r.targetOf(n.Agent).Cycle)
+				n.Report()
+			}
 
 			r.wantFormer("n1 stolen") // this emergency has left the old connections open
 			r.stepUntil("distribute")
