@@ -111,7 +111,7 @@ func (v View) relaxations() (out []Relaxation) {
 		r := Relaxation{Code: code}
 		switch code {
 		case relaxWidth:
-			r.GivesUp = fmt.Sprintf("%d nodes get the new CA at once, and %d change certificates or drop the old CA", wideTrust, v.Wide)
+			r.GivesUp = fmt.Sprintf("%d nodes get the new CA at once; the later phases change %d at a time", wideTrust, v.Wide)
 			r.Risk = "a fault in the new files can reach that many nodes; one node still goes first"
 			if v.Wide > 1 {
 				r.Risk += ". A keyspace whose replicas are not placed by rack can then lose its quorum"

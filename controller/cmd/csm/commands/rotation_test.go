@@ -19,7 +19,7 @@ func TestAnEmergencyRotationSaysWhatItGivesUp(t *testing.T) {
 	}
 	r := u.exits(3, plan()) // no agent reports a ring
 	for _, want := range []string{"EMERGENCY: root of prod", "retire: by itself", "[width]", "[canary]", "[seen]",
-		"[by-hand]", "risk:", "no pair can lose it before the last leaf is proved"} {
+		"[by-hand]", "risk:", "trust is withdrawn last"} {
 		if !strings.Contains(r.out, want) {
 			t.Errorf("not %q in: %s", want, r.out)
 		}
