@@ -73,6 +73,7 @@ func Module(asked ...move.Gates) state.Module {
 			state.HandleSince(r, schemaForget, g.applyForget)
 			state.HandleSince(r, schemaUpdateCluster, applyUpdateCluster)
 			state.HandleSince(r, state.Release13, removal.ApplyRecordTheft)
+			r.Audit(&clusterv1.RecordNodeTheft{}, removal.NodeStolen)
 			r.Audit(&clusterv1.UpdateCluster{}, ClusterUpdated)
 			trust.RegisterCommands(r)
 		},

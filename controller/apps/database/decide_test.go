@@ -25,7 +25,7 @@ func TestCapabilitiesAreThoseOfTheWorstNode(t *testing.T) {
 		{func(n *nodeSettings) { n.Authorizer = "AllowAllAuthorizer" }, LoginCertificate, "AllowAllAuthorizer", ""},
 		{func(n *nodeSettings) { n.Authenticator = allowAllAuthenticator }, LoginNone, allowAllAuthenticator, ""},
 		{func(n *nodeSettings) { n.CacheTime = time.Hour }, LoginCertificate, "", "1h0m0s late"},
-		{func(n *nodeSettings) { n.err = errors.New("down") }, LoginCertificate, "", "until these nodes answer"},
+		{func(n *nodeSettings) { n.err = errors.New("down") }, LoginCertificate, "", "down or unreachable"},
 	} {
 		other := good
 		c.change(&other)

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
@@ -43,7 +44,8 @@ type api struct {
 // Feature returns the package's routes, metrics and loops.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Conditions: d.conditions, Diagnose: d.Joining.Waits,
-		Events:      []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated, trust.Released},
+		Events: []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated, trust.Released,
+			removal.NodeStolen},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
 		Loops: []feature.Loop{d.replaceCompromisedLoop(),
 			{Name: "record stolen keys of nodes", AfterRestore: feature.Local, Leader: true, Every: time.Minute,

@@ -92,7 +92,7 @@ func (s *api) describeRemove(ctx context.Context, c *rest.Call, p *plan.Plan) er
 // describeEnd adds what follows by itself when the access of a node ends.
 func (s *api) describeEnd(ctx context.Context, n fleet.Node, cause removal.Cause, p *plan.Plan) error {
 	if !s.Env.Store.InForce(state.Release13) {
-		p.Add("Cassandra accepts its certificates and the agents' password until you run `csm system finalize-upgrade`")
+		p.Add("Cassandra accepts its certificates and the agents' password until you run `csm system finalize-upgrade --reason ...`")
 		return nil
 	}
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -70,6 +71,9 @@ func RecordEnd(a *state.Apply, e End) error {
 	a.Touch(state.Signalled, EndSignal)
 	return nil
 }
+
+// NodeStolen is the audit event of RecordNodeTheft.
+var NodeStolen = events.Type{Name: "node.stolen", Severity: events.High, Security: true, Doc: "A key of a node was revoked as stolen."}
 
 // ApplyRecordTheft keeps a theft beyond the life of the revoked certificate.
 func ApplyRecordTheft(a *state.Apply, c *clusterv1.RecordNodeTheft) (*clusterv1.Empty, error) {

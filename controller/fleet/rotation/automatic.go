@@ -10,12 +10,19 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // This file holds what Apply does for an automatic rotation: one of the kind Peer that the leader starts, to evict former peers.
+
+// The audit events of StartEviction and StopEviction.
+var (
+	EvictionStarted = events.Type{Name: "rotation.evict", Severity: events.Medium, Doc: "CSM began to replace a peer CA, to shut out former nodes."}
+	EvictionStopped = events.Type{Name: "rotation.stop", Severity: events.Info, Doc: "CSM stopped its own rotation, because no node is left."}
+)
 
 // isAutomatic reports whether the leader has started the rotation. Only then does a routine one retire by itself.
 func (r row) isAutomatic() bool { return !r.emergency && slices.Contains(r.relaxed, relaxByHand) }

@@ -7,6 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 // Waves moves the stores of a ring, and decides in which order and how many at once. Rollouts implements it.
@@ -98,6 +99,8 @@ func (m machine) module() state.Module {
 			state.Handle(r, m.applySetAside)
 			state.HandleSince(r, state.Release13, m.applyStartEviction)
 			state.HandleSince(r, state.Release13, m.applyStopEviction)
+			r.Audit(&clusterv1.StartEviction{}, EvictionStarted)
+			r.Audit(&clusterv1.StopEviction{}, EvictionStopped)
 		},
 		TenantData: []state.TenantData{{
 			Tables: "rotations.name rotation_asides.rotation rotation_exceptions.rotation rotation_events.rotation",

@@ -22,7 +22,7 @@ func TestARevocationWaitsForADataCentreThatIsDown(t *testing.T) {
 	if t.Log(r.Problem); r.State != "ending" {
 		t.Fatalf("the role is %s while dc2 is down", r.State)
 	}
-	h.contains(h.exits(differs, "db", "check"), "access-not-ended", "until these nodes answer")
+	h.contains(h.exits(differs, "db", "check"), "access-not-ended", "down or unreachable")
 
 	h.must(far.Start())
 	r = h.await("shop", is("ended"))

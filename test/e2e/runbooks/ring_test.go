@@ -242,7 +242,7 @@ func (e *deployment) caCompromised(t *testing.T) {
 	e.expect("csm ca create root-2028 --region eu-west", 0)
 	ask := " -c prod-eu --to root-2028 --emergency"
 	plan := e.expect("csm rotation plan"+ask, 0, "EMERGENCY", "gives up", "[by-hand]", "retire: by itself",
-		"a node needs the old anchor as long as one live peer serves a leaf of it")
+		"trust is withdrawn last")
 	hash := regexp.MustCompile(`plan ([0-9a-f]{16})`).FindStringSubmatch(plan)
 	if hash == nil {
 		t.Fatalf("no plan: %s", plan)

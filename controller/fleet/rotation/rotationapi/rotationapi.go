@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -29,6 +30,7 @@ type api struct {
 func Feature(d Deps) feature.Feature {
 	evictor := &rotation.Evictor{Rotations: d.Rotations}
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
+		Events:     []events.Type{rotation.EvictionStarted, rotation.EvictionStopped},
 		Conditions: evictor.Conditions, Diagnose: d.Rotations.Waits,
 		Loops: []feature.Loop{
 			{Name: "carry on rotations", AfterRestore: feature.Held, Leader: true, Every: time.Second, Sparing: true, Run: d.Rotations.Watch},
