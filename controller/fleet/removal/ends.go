@@ -35,7 +35,7 @@ const EndSignal = "signals/nodeEnds"
 
 // EndsTable holds each End. The row of an agent cannot, because a later join overwrites its reason. host_id is
 // empty if the agent never reported one.
-var EndsTable = state.Migration{Number: 10280, SQL: `
+var EndsTable = state.Migration{Number: 10280, Opens: "a record of the nodes whose access has ended", SQL: `
 CREATE TABLE node_ends (
 	node TEXT NOT NULL,
 	incarnation INTEGER NOT NULL,
