@@ -10,9 +10,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -23,6 +26,7 @@ type Deps struct {
 	Env       feature.Env
 	Fleet     *fleet.Fleet
 	Joining   *joining.Joining
+	Issuance  *issuance.Issuance
 	Rollouts  *rollout.Rollouts
 	Rotations *rotation.Rotations
 	Readiness readiness.Sources
@@ -40,9 +44,12 @@ type api struct {
 // Feature returns the package's routes, metrics and loops.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Conditions: d.conditions, Diagnose: d.Joining.Waits,
-		Events:      []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated, trust.Released},
+		Events: []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated, trust.Released,
+			removal.NodeStolen},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
 		Loops: []feature.Loop{d.replaceCompromisedLoop(),
+			{Name: "record stolen keys of nodes", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
+				Wake: []string{ledger.CompromiseSignal}, Run: d.recordThefts},
 			{Name: "tell what expires under a freeze", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
 				Run: d.Fleet.WatchFreezes}}}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 // Waves moves the stores of a ring, and decides in which order and how many at once. Rollouts implements it.
@@ -19,6 +20,8 @@ type Waves interface {
 	Excuse(a *state.Apply, name string, members []string) error
 	// Waive sets the waits that are given up. It does not change waves that have ended.
 	Waive(a *state.Apply, name string, waivers []string) error
+	// SetBake changes the pause between waves. It does not change waves that have ended.
+	SetBake(a *state.Apply, name string, bake time.Duration) error
 	// Holds reports whether waves are moving a store or will move it.
 	Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error)
 	// Status returns the state of the named waves.
@@ -94,6 +97,10 @@ func (m machine) module() state.Module {
 			state.Handle(r, m.applyControl)
 			state.Handle(r, m.applyRetire)
 			state.Handle(r, m.applySetAside)
+			state.HandleSince(r, state.Release13, m.applyStartEviction)
+			state.HandleSince(r, state.Release13, m.applyStopEviction)
+			r.Audit(&clusterv1.StartEviction{}, EvictionStarted)
+			r.Audit(&clusterv1.StopEviction{}, EvictionStopped)
 		},
 		TenantData: []state.TenantData{{
 			Tables: "rotations.name rotation_asides.rotation rotation_exceptions.rotation rotation_events.rotation",
@@ -103,7 +110,7 @@ func (m machine) module() state.Module {
 
 // Times are Unix milliseconds. ended_ms is 0 while a rotation runs, and each cluster has at most one such row. Sums are
 // JSON arrays of hex SHA-256. generation is the index at which the current phase began. relaxed is a JSON array of
-// relaxed gates.
+// relaxed gates. Outside an emergency, only an automatic rotation has one.
 const schema = `
 CREATE TABLE rotations (
 	name TEXT PRIMARY KEY,

@@ -5,8 +5,11 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -23,12 +26,16 @@ type api struct {
 	Deps
 }
 
-// Feature returns the routes, the metrics and the leader's loop of rotations.
+// Feature returns the routes, the metrics and the leader's loops of rotations.
 func Feature(d Deps) feature.Feature {
+	evictor := &rotation.Evictor{Rotations: d.Rotations}
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
-		Diagnose: d.Rotations.Waits,
-		Loops: []feature.Loop{{Name: "carry on rotations", AfterRestore: feature.Held, Leader: true, Every: time.Second, Sparing: true,
-			Run: d.Rotations.Watch}}}
+		Events:     []events.Type{rotation.EvictionStarted, rotation.EvictionStopped},
+		Conditions: evictor.Conditions, Diagnose: d.Rotations.Waits,
+		Loops: []feature.Loop{
+			{Name: "carry on rotations", AfterRestore: feature.Held, Leader: true, Every: time.Second, Sparing: true, Run: d.Rotations.Watch},
+			{Name: "shut out former peers", AfterRestore: feature.Held, Leader: true, ByTenant: true, Sparing: true, Every: 10 * time.Second,
+				Rest: time.Second, Wake: []string{removal.EndSignal, record.RunEndSignal}, Run: evictor.Run}}}
 }
 
 func (d Deps) routes(a *rest.API) {
