@@ -57,7 +57,7 @@ func (s *Service) AgentLogin(ctx context.Context, cluster, identity string) (rol
 
 	ctx, cancel := context.WithTimeout(ctx, prepareLimit)
 	defer cancel()
-	err = r.prepareAgentRole(ctx, identity, password, hash)
+	err = s.prepareAgentRole(ctx, r, identity, password, hash)
 	if fault.HasReason(err, noAgentRole) {
 		return "", nil, err
 	} else if err != nil { // the ring may have the password already, and the agent reaches its node when we do not
@@ -75,7 +75,7 @@ func (s *Service) isCaughtUp(ctx context.Context) bool {
 const noAgentRole = "no-agent-role"
 
 // prepareAgentRole maps the identity to the agents' role. Without one, it gives that role the password, unless it has it.
-func (r *ring) prepareAgentRole(ctx context.Context, identity string, password []byte, hash string) error {
+func (s *Service) prepareAgentRole(ctx context.Context, r *ring, identity string, password []byte, hash string) error {
 	role := roles.AgentRole(r.Role)
 	return r.Any(ctx, r.contactPoints, func(c *ringdb.Conn) error {
 		switch actual, err := c.Login(ctx, role); {
@@ -86,7 +86,13 @@ func (r *ring) prepareAgentRole(ctx context.Context, identity string, password [
 				Do("run `csm db connect -c %s`", resource.Last(r.Cluster))
 		case identity != "":
 			return c.Exec(ctx, roles.MapIdentity(role, identity))
+		case actual.PasswordHash == "":
+			return c.Exec(ctx, roles.SetPassword(role, hash))
 		case bcrypt.CompareHashAndPassword([]byte(actual.PasswordHash), password) != nil:
+			// The record comes first, because no later attempt could tell that the password has changed.
+			if err := s.endSessions(ctx, r.Cluster, []string{role}, s.Clock.Now().Add(prepareLimit)); err != nil {
+				return err
+			}
 			return c.Exec(ctx, roles.SetPassword(role, hash))
 		}
 		return nil
@@ -159,7 +165,7 @@ func (s *Service) setAgentPassword(ctx context.Context, cluster string) error {
 	}
 	defer clear(password)
 
-	if err := r.prepareAgentRole(ctx, "", password, hash); !fault.HasReason(err, noAgentRole) { // then no agent has got a password
+	if err := s.prepareAgentRole(ctx, r, "", password, hash); !fault.HasReason(err, noAgentRole) { // then no agent has got a password
 		return err
 	}
 	return nil

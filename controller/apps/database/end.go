@@ -74,7 +74,7 @@ func (s *Service) prove(ctx context.Context, cluster string) error {
 			out.add(r, Ended, Progress{Proofs: r.Proofs})
 		}
 	}
-	if err := s.endSessions(ctx, cluster, reusable); err != nil {
+	if err := s.endSessions(ctx, cluster, reusable, s.Clock.Now()); err != nil {
 		return err
 	}
 	if err := s.report(ctx, cluster, systemActor, out); err != nil || len(open) == 0 {

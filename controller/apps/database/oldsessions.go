@@ -94,7 +94,7 @@ func (s *Service) EndSessions(ctx context.Context, cluster string, names []strin
 		return nil
 	}
 
-	if err := s.endSessions(ctx, cluster, names); err != nil {
+	if err := s.endSessions(ctx, cluster, names, s.Clock.Now()); err != nil {
 		return err
 	}
 
@@ -104,14 +104,15 @@ func (s *Service) EndSessions(ctx context.Context, cluster string, names []strin
 	return nil
 }
 
-func (s *Service) endSessions(ctx context.Context, cluster string, names []string) error {
+// endSessions takes the latest time at which the ring gets the change.
+func (s *Service) endSessions(ctx context.Context, cluster string, names []string, changed time.Time) error {
 	if !s.Store.InForce(state.Release13) {
 		return nil
 	}
 
 	var changes []*clusterv1.OldSessionChange
 	for _, role := range names {
-		changes = append(changes, oldSession{role: role, changed: s.Clock.Now()}.change(false))
+		changes = append(changes, oldSession{role: role, changed: changed}.change(false))
 	}
 	if err := s.changeOldSessions(ctx, cluster, changes); err != nil {
 		return fmt.Errorf("record the end of the old sessions: %w", err)

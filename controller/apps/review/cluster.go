@@ -8,6 +8,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/rights"
+	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -41,6 +43,17 @@ func (s Service) ReadCluster(ctx context.Context, cluster string) (rights.Cluste
 }
 
 func (s Service) addOpenings(ctx context.Context, cluster string, c *rights.Cluster) error {
+	former, err := state.Read(ctx, s.Database.Store, func(ctx context.Context, q state.Querier) ([]peers.FormerPeer, error) {
+		return peers.Former(ctx, q, cluster, c.ReadTime)
+	})
+	if err != nil {
+		return fmt.Errorf("read the former peers of %s: %w", cluster, err)
+	}
+	for _, p := range former {
+		c.Openings = append(c.Openings, rights.Opening{Port: rights.Internode, HasEnded: true,
+			Holder: rights.AccessHolder{Kind: rights.Node, Name: resource.Last(p.Node)}})
+	}
+
 	openings, unseen, err := s.Database.Openings(ctx, cluster)
 	if fault.Is(err, fault.NotFound) {
 		c.Unknown = append(c.Unknown, rights.AccessGap{What: rights.UnknownPorts, Detail: "no agent reports a node"})
@@ -50,7 +63,7 @@ func (s Service) addOpenings(ctx context.Context, cluster string, c *rights.Clus
 		return err
 	}
 
-	c.Openings = openings
+	c.Openings = append(c.Openings, openings...)
 	if len(unseen) > 0 {
 		c.Unknown = append(c.Unknown, rights.AccessGap{What: rights.UnknownPorts, Detail: "no current and complete report of " + describeNodes(unseen)})
 	}
