@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
@@ -14,6 +15,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -28,6 +30,9 @@ type Application struct {
 	// AllowNodeNames lets its certificates have the names and addresses of nodes.
 	AllowNodeNames bool
 }
+
+// Provisional is the description of an application that securing has registered. Scripts register theirs afterwards, and must not fail.
+const Provisional = "Registered when its cluster was secured"
 
 // SchemaSelfRenewal is the alteration since which applications have SelfRenewal.
 const SchemaSelfRenewal = 9710
@@ -181,19 +186,36 @@ func (a *Applications) Owning(ctx context.Context, tenant string, names certific
 	return nil, err
 }
 
-// Behind is Owning that also finds an application whose request has a foreign common name, or foreign names beside its identity.
-// An operator can sign such a request, and the application then holds the key.
-func (a *Applications) Behind(ctx context.Context, tenant string, names certificate.Names, cn string) (*Application, error) {
-	app, err := a.Owning(ctx, tenant, names, cn)
-	for _, part := range []certificate.Names{names, {URIs: names.URIs}} {
-		if app != nil || err != nil {
-			break
-		}
-		if len(part.DNS)+len(part.IPs)+len(part.URIs) > 0 {
-			app, err = a.Owning(ctx, tenant, part, "")
-		}
+// OfIssued is Owning for a certificate in the ledger. Those of nodes, CAs and CSM itself belong to no application.
+func (a *Applications) OfIssued(ctx context.Context, c *ledger.Certificate) (*Application, error) {
+	names, commonName := namesOfIssued(c)
+	return a.Owning(ctx, c.Tenant, names, commonName)
+}
+
+// OwnsIssued is Owns for a certificate in the ledger.
+func (app *Application) OwnsIssued(c *ledger.Certificate) bool {
+	return c.Tenant == resource.Segment(app.Name, "tenants") && app.Owns(namesOfIssued(c))
+}
+
+// namesOfIssued returns no names for a certificate that cannot be an application's, or whose body is withheld.
+func namesOfIssued(c *ledger.Certificate) (_ certificate.Names, commonName string) {
+	if c.Node != "" || c.Identity != "" {
+		return certificate.Names{}, ""
 	}
-	return app, err
+	if id, err := identity.Parse(c.Actor); err == nil && id.Kind == identity.Controller { // for its own port, or a gateway that it serves
+		return certificate.Names{}, ""
+	}
+
+	leaf, err := c.Parsed()
+	if err != nil || leaf.IsCA {
+		return certificate.Names{}, ""
+	}
+	return certificate.OfCertificate(leaf), leaf.Subject.CommonName
+}
+
+// Scopes returns a filter for the ledger that finds all certificates of the application, and others that share a name with it.
+func (app *Application) Scopes() *ledger.Scopes {
+	return &ledger.Scopes{Names: map[string][]string{resource.Segment(app.Name, "tenants"): app.Names()}}
 }
 
 // tenantApplications spares Apply from decoding all applications of a tenant for each new one.
@@ -277,8 +299,13 @@ func storeApplication(a *state.Apply, old *Application, app Application) error {
 // schemaApplicationCredentials is the alteration since which an application's credentials are deleted with it.
 const schemaApplicationCredentials = 9523
 
-// ApplicationHook deletes what a higher package stores for an application. It runs in Apply.
-type ApplicationHook func(a *state.Apply, application string) error
+// ApplicationHook ends what a higher package stores for a deleted application. It runs in Apply.
+type ApplicationHook func(a *state.Apply, app Application) error
+
+// ByName returns the hook for a function that needs only the application's full name.
+func ByName(forget func(a *state.Apply, application string) error) ApplicationHook {
+	return func(a *state.Apply, app Application) error { return forget(a, app.Name) }
+}
 
 type applicationHooks []ApplicationHook
 
@@ -291,15 +318,15 @@ func (hooks applicationHooks) applyDelete(a *state.Apply, c *clusterv1.DeleteApp
 	changed(a, state.Deleted, applicationDeleted.On(c.Name).Changed(old.values(), nil))
 	for _, forget := range hooks {
 		if err == nil && a.InForce(schemaApplicationCredentials) {
-			err = forget(a, c.Name)
+			err = forget(a, old)
 		}
 	}
 	return &clusterv1.Empty{}, err
 }
 
 // DeleteAPIKeysOf is the ApplicationHook for the API keys that are limited to an application.
-func DeleteAPIKeysOf(a *state.Apply, application string) error {
-	return login.DeleteScopedAPIKeys(a, application, ForgetSubject)
+func DeleteAPIKeysOf(a *state.Apply, app Application) error {
+	return login.DeleteScopedAPIKeys(a, app.Name, ForgetSubject)
 }
 
 // disown removes a subject from the owners of all applications.

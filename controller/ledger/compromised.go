@@ -89,8 +89,14 @@ func (r revocable) settle(a *state.Apply, name string, why Reason) error {
 	}
 	a.Touch(state.Updated, name)
 	a.Touch(state.Signalled, r.issuer+"/crls")
+	if a.InForce(state.Release13) && why != Superseded {
+		a.Touch(state.Signalled, WithdrawalSignal)
+	}
 	return nil
 }
+
+// WithdrawalSignal is signalled whenever a certificate is revoked for a reason other than Superseded, since state.Release13.
+const WithdrawalSignal = "system/withdrawnCertificates"
 
 // CompromiseSignal is signalled whenever a revocation blocks a key, since the migration CompromiseSignals.
 const CompromiseSignal, CompromiseSignals = "system/compromisedKeys", 9920

@@ -13,12 +13,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/gatewayapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit/jitapi"
+	"github.com/cassandra-security-manager/csm/controller/apps/offboard"
 	"github.com/cassandra-security-manager/csm/controller/apps/review"
 	"github.com/cassandra-security-manager/csm/controller/apps/review/reviewapi"
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditapi"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/impostor"
@@ -143,7 +143,7 @@ func (s Services) hostNames() hostnames.Judge {
 
 func (s Services) people() feature.Feature {
 	return accessapi.Feature(accessapi.Deps{Env: s.Env, People: s.People, IssueIdentity: s.Issuance.IssueIdentity,
-		CheckAuthority: s.Authorities.CheckExists, Sources: s.Logins.Sources, BundlesOf: bundle.OfApplication(s.Store)})
+		CheckAuthority: s.Authorities.CheckExists, Sources: s.Logins.Sources, DescribeDeletion: s.offboarding().DescribeDeletion})
 }
 
 func (s Services) audit() feature.Feature {
@@ -162,7 +162,8 @@ func (s Services) directories() feature.Feature {
 }
 
 func (s Services) logins() feature.Feature {
-	return loginapi.Feature(s.Logins, loginapi.Deps{Env: s.Env, Holdings: holdings, Credentials: credentialKinds})
+	return loginapi.Feature(s.Logins, loginapi.Deps{Env: s.Env, Holdings: holdings, Credentials: credentialKinds,
+		SecretsSeen: s.offboarding().SecretsSeen})
 }
 
 func (s Services) notify() feature.Feature {
@@ -264,6 +265,10 @@ func (s Services) historyMover() archivering.Mover {
 func (s Services) bundles() *lifecycle.Service {
 	return &lifecycle.Service{Env: s.Env, Database: s.Database, Fleet: s.Fleet, Authorities: s.Authorities, Issuance: s.Issuance,
 		Keyring: s.Keyring, Ledger: s.Ledger, GatewayProblem: gatewayapi.Problem(s.Env, s.Ledger), ReadSecured: migration.ReadSecured}
+}
+
+func (s Services) offboarding() offboard.Service {
+	return offboard.Service{Env: s.Env, Database: s.Database, Ledger: s.Ledger, Issuance: s.Issuance, Audit: s.auditLog()}
 }
 
 func (s Services) temporaryAccess() feature.Feature {

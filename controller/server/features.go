@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/apps/holder/holderapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
+	"github.com/cassandra-security-manager/csm/controller/apps/offboard"
 	"github.com/cassandra-security-manager/csm/controller/apps/refresh"
 	"github.com/cassandra-security-manager/csm/controller/apps/refresh/refreshapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/review"
@@ -131,7 +132,7 @@ var features = []struct {
 	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env, s.Fleet) }},
 	{state.Module{Name: "causage"}, Services.caUsage},
 	{reopening.Module(), func(s Services) feature.Feature { return reopeningapi.Feature(s.Env) }},
-	{access.Module(access.DeleteAPIKeysOf, acme.ForgetApplication), Services.people},
+	{access.Module(access.DeleteAPIKeysOf, access.ByName(acme.ForgetApplication), offboard.EndApplication), Services.people},
 	{grace.Module(), nil},
 	{trustrule.Module(), func(s Services) feature.Feature { return trustruleapi.Feature(s.Env, s.Logins) }}, // before logins
 	{login.Module(loginHooks), Services.logins},
@@ -171,7 +172,10 @@ var features = []struct {
 	{refresh.Module(), func(s Services) feature.Feature {
 		return refreshapi.Feature(&refresh.Service{Env: s.Env, Issuance: s.Issuance, Ledger: s.Ledger})
 	}},
-	{holder.Module(), func(s Services) feature.Feature { return holderapi.Feature(s.Env, s.Ledger, s.Issuance, s.Rules) }},
+	{holder.Module(), func(s Services) feature.Feature {
+		return holderapi.Feature(s.Env, s.Ledger, s.Issuance, s.Rules, s.Database)
+	}},
+	{offboard.Module(), func(s Services) feature.Feature { return s.offboarding().Feature() }},
 	{jit.Module(), Services.temporaryAccess},
 	{review.Module(), Services.accessReviews},
 	{activity.Module(), func(s Services) feature.Feature { return activityapi.Feature(s.Env, s.Database) }},

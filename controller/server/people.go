@@ -7,6 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
+	"github.com/cassandra-security-manager/csm/controller/apps/offboard"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/ops/report"
@@ -15,7 +16,7 @@ import (
 
 // holdings are all places that store the subject of a user for more than the record.
 var holdings = person.Holdings{access.Holding, approval.Holding, bundle.Holding(database.End), report.Holding, holder.Holding,
-	database.Holding,
+	database.Holding, database.GroupHolding, offboard.Holding,
 	{Rename: person.RenameBy(
 		`UPDATE access_requests SET requester = ?2 WHERE requester = ?1`,
 		`UPDATE scans SET owner = ?2 WHERE owner = ?1`,

@@ -295,6 +295,13 @@ components:
       schema:
         maxLength: 64
         type: string
+    orphan:
+      description: keep the keys, login links and join tokens that were made with this key
+      explode: false
+      in: query
+      name: orphan
+      schema:
+        type: boolean
     pageSize:
       description: at most so many; 100 when 0
       explode: false
@@ -3269,6 +3276,9 @@ components:
         lastUseTime:
           format: date-time
           type: string
+        leaked:
+          description: its file was reported as leaked
+          type: boolean
         number:
           format: int32
           minimum: 0
@@ -3440,6 +3450,9 @@ components:
           description: who asked for it
           type: string
         algorithm:
+          type: string
+        application:
+          description: the application that owns it now
           type: string
         archived:
           description: it has moved to the archive, and can no longer be revoked
@@ -8182,6 +8195,9 @@ components:
           description: who asked for it
           type: string
         algorithm:
+          type: string
+        application:
+          description: the application that owns it now
           type: string
         archived:
           description: it has moved to the archive, and can no longer be revoked
@@ -15265,6 +15281,9 @@ components:
         jmx:
           description: add a login to JMX, with full control of the nodes; needs bundle:grant. A renewal keeps it
           type: boolean
+        leaked:
+          description: 'the older versions have leaked: they stop renewing, and their overlap starts now and defaults to 1h'
+          type: boolean
         overlap:
           description: 'how long older versions work after this one is downloaded; default: 7d'
           examples:
@@ -18416,6 +18435,27 @@ components:
       required:
         - reason
       type: object
+    Secret:
+      additionalProperties: false
+      properties:
+        command:
+          description: replaces it
+          examples:
+            - csm bundle renew orders-prod-eu --leaked
+          type: string
+        label:
+          examples:
+            - version 2 of the bundle orders-prod-eu
+          type: string
+        resource:
+          examples:
+            - tenants/default/bundles/orders-prod-eu
+          type: string
+      required:
+        - resource
+        - label
+        - command
+      type: object
     SecureBody:
       additionalProperties: false
       properties:
@@ -21202,6 +21242,13 @@ components:
           type:
             - array
             - "null"
+        secrets:
+          description: what a disabled user has seen that still works; not in lists
+          items:
+            $ref: '#/components/schemas/Secret'
+          type:
+            - array
+            - "null"
         source:
           description: local, or the name of a directory or identity provider
           examples:
@@ -21860,6 +21907,7 @@ paths:
         - $ref: '#/components/parameters/apiKey'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/orphan'
       responses:
         "204":
           description: No Content
@@ -22948,6 +22996,7 @@ paths:
         - $ref: '#/components/parameters/apiKey'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/orphan'
       responses:
         "204":
           description: No Content
@@ -28306,7 +28355,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: Delete a user
+      summary: Delete a user, and end the person's other accounts
       tags:
         - users
       x-csm-permission: user:delete
@@ -30436,6 +30485,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
@@ -30471,7 +30521,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: Delete an application; its certificates stay valid
+      summary: Delete an application, and end its bundles, certificates and database roles
       tags:
         - applications
       x-csm-permission: application:delete
@@ -33302,7 +33352,7 @@ paths:
   /v1/tenants/{tenant}/certificates:
     get:
       description: |-
-        Filter fields: state, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, internal=false, notAfter, dns (or a bare word). Order: createTime, createTime desc (default), notAfter, notAfter desc.
+        Filter fields: state, application, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, internal=false, notAfter, dns (or a bare word). Order: createTime, createTime desc (default), notAfter, notAfter desc.
 
         With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listCertificates

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/identity"
@@ -30,8 +31,8 @@ type Deps struct {
 	IssueIdentity func(ctx context.Context, id identity.ID, csr []byte, actor, requestID string) (chain, roots [][]byte, err error)
 	// CheckAuthority returns an error if the named authority does not exist.
 	CheckAuthority func(ctx context.Context, name string) error
-	// BundlesOf describes each live bundle of an application.
-	BundlesOf func(ctx context.Context, application string) ([]string, error)
+	// DescribeDeletion adds to a plan what ends with an application.
+	DescribeDeletion func(ctx context.Context, app access.Application, p *plan.Plan) error
 }
 
 type api struct {

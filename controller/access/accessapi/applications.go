@@ -34,9 +34,6 @@ type ApplicationBody struct {
 	AllowNodeNames *bool `json:"allowNodeNames,omitempty" doc:"its certificates may have those of its names that nodes have too, so its owners can pose as those nodes; an update without it keeps the value"`
 }
 
-// provisional is the description of an application that securing has registered. Scripts register theirs afterwards, and must not fail.
-const provisional = "Registered when its cluster was secured"
-
 // NewApplicationBody registers an application.
 type NewApplicationBody struct {
 	ID          string `json:"id" maxLength:"63" example:"orders" doc:"last segment of its name; also allowed as a common name"`
@@ -94,27 +91,23 @@ func (s *api) applications() {
 	rest.Handle(s.API, op("updateApplication", http.MethodPost, "/{application}:update",
 		"Replace the names and owners of an application", 0), "application:update", s.updateApplication)
 	rest.Handle(s.API, op("deleteApplication", http.MethodPost, "/{application}:delete",
-		"Delete an application; its certificates stay valid", http.StatusNoContent), "application:delete",
+		"Delete an application, and end its bundles, certificates and database roles", http.StatusNoContent), "application:delete",
 		func(ctx context.Context, in *struct {
 			ApplicationPath
 			rest.Created
 		}) (*struct{}, error) {
 			return nil, s.propose(ctx, in.name(), &clusterv1.DeleteApplication{Name: in.name()})
 		})
-	s.Dangerous(rest.Danger{Effects: []string{"its owners can no longer get, see or revoke certificates for its names",
-		"its ACME keys and accounts, and the API keys that are limited to it, stop working",
-		"its certificates stay valid until they expire or are revoked",
-		"a database role with its name stays; delete that role before another team gets the name"},
-		Describe: s.describeBundles}, "deleteApplication")
+	s.Dangerous(rest.Danger{Action: plan.Revoke, Describe: s.describeDeletion,
+		Effects: []string{"its ACME keys and accounts, and the API keys that are limited to it, stop working"}}, "deleteApplication")
 }
 
-func (s *api) describeBundles(ctx context.Context, c *rest.Call, p *plan.Plan) error {
-	bundles, err := s.BundlesOf(ctx, c.Name)
-	for _, b := range bundles {
-		p.Add("%s cannot be renewed, and loses access when it expires; `csm bundle revoke` ends it now", b)
-		p.Version += b
+func (s *api) describeDeletion(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	app, err := s.application(ctx, c.Name)
+	if err != nil {
+		return err
 	}
-	return err
+	return s.DescribeDeletion(ctx, app, p)
 }
 
 func (s *api) application(ctx context.Context, name string) (access.Application, error) {
@@ -158,7 +151,7 @@ func (s *api) createApplication(ctx context.Context, in *struct {
 
 	name := access.ApplicationName(in.Tenant, in.Body.ID)
 	if in.Body.Provisional {
-		body.Description = provisional
+		body.Description = access.Provisional
 		return s.setApplication(ctx, name, 0, body)
 	}
 
@@ -166,7 +159,7 @@ func (s *api) createApplication(ctx context.Context, in *struct {
 	if err != nil && !fault.Is(err, fault.NotFound) {
 		return nil, err
 	}
-	if old.Description != provisional {
+	if old.Description != access.Provisional {
 		return s.setApplication(ctx, name, 0, body)
 	}
 

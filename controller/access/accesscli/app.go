@@ -137,7 +137,8 @@ func updateApp(a *cli.App) *cobra.Command {
 }
 
 func deleteApp(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "delete APP", Short: "Delete an application; its certificates stay valid",
+	c := &cobra.Command{Use: "delete APP", Short: "Delete an application, and end its bundles, certificates and database roles",
+		Long:              "Its open sessions lose access within seconds, in every cluster; the plan names them. Its keyspaces stay.",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeApps(a), Example: "  csm app delete orders"}
 	return a.Run(c, func(s *cli.Session, args []string) error {

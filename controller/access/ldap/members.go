@@ -20,6 +20,16 @@ func (d *Directory) Members(ctx context.Context, group string) (names []string, 
 	return names, err
 }
 
+// HasLeft reports whether a user is deleted, disabled or not in a group. It searches from the user's side, so it confirms an empty
+// answer of Members by another way.
+func (d *Directory) HasLeft(ctx context.Context, user, group string) (bool, error) {
+	u, err := d.lookUp(ctx, user, nil)
+	if err != nil {
+		return false, err
+	}
+	return u == nil || u.Disabled || !slices.ContainsFunc(u.Groups, func(g string) bool { return strings.EqualFold(g, group) }), nil
+}
+
 func (c *conn) members(group string) ([]string, error) {
 	listed, err := c.listedMembers(group)
 	if err != nil {

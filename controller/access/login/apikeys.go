@@ -157,9 +157,10 @@ func (s *Service) CapToken(ctx context.Context, wanted time.Duration) (time.Dura
 	return capped, nil
 }
 
-// DeleteAPIKey revokes a key on all controllers.
-func (s *Service) DeleteAPIKey(ctx context.Context, id, actor string) error {
-	return s.revoke(ctx, state.Proposal{Actor: actor, Command: &clusterv1.DeleteAPIKey{Id: id}})
+// DeleteAPIKey revokes a key on all controllers. Unless keepMade is set, the keys, links and join tokens that were made with it end too.
+func (s *Service) DeleteAPIKey(ctx context.Context, id string, keepMade bool, actor string) error {
+	command := &clusterv1.DeleteAPIKey{Id: id, Descendants: !keepMade && s.env.Store.InForce(state.Release13)}
+	return s.revoke(ctx, state.Proposal{Actor: actor, Command: command})
 }
 
 // FlushKeyUses records in one command which API keys this controller has seen. Every controller calls it regularly.
@@ -223,6 +224,12 @@ func (hooks Hooks) deleteAPIKey(a *state.Apply, c *clusterv1.DeleteAPIKey) (*clu
 		return nil, err
 	}
 	record(a, apiKeyDeleted, u, "key", k.ID, "label", k.Label)
+
+	if c.Descendants {
+		if err := hooks.Made.End(a, rest.APIKeySubject(k.ID)); err != nil {
+			return nil, err
+		}
+	}
 	return &clusterv1.Empty{}, hooks.deleteAPIKeys(a, `id = ?`, k.ID)
 }
 

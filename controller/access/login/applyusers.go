@@ -134,11 +134,7 @@ func DisabledSubjects(a *state.Apply) ([]string, error) {
 	if !a.InForce(schemaKeepAdministrator) {
 		return nil, nil
 	}
-	return state.Collect(a.Context(), a.Querier(), func(row state.Scanner) (string, error) {
-		var u User
-		err := row.Scan(&u.Source, &u.Username)
-		return u.Subject(), err
-	}, `SELECT source, username FROM login_users WHERE disabled_by <> '' ORDER BY id`)
+	return state.Collect(a.Context(), a.Querier(), scanSubject, `SELECT source, username FROM login_users WHERE disabled_by <> '' ORDER BY id`)
 }
 
 func (hooks Hooks) disableByAdministrator(a *state.Apply, u User) error {

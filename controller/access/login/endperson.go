@@ -28,6 +28,22 @@ func (s *Service) EndPerson(ctx context.Context, subject, actor string) error {
 	return s.revoke(ctx, state.Proposal{Actor: actor, Command: &clusterv1.EndPerson{Subject: subject}})
 }
 
+// DeletePerson is EndPerson that also deletes the user.
+func (s *Service) DeletePerson(ctx context.Context, subject, actor string) error {
+	return s.revoke(ctx, state.Proposal{Actor: actor, Command: &clusterv1.EndPerson{Subject: subject, Delete: true}})
+}
+
+// DisabledByAdministrator returns the subjects of the users whom a person has disabled. It may be called in Apply.
+func DisabledByAdministrator(ctx context.Context, q state.Querier) ([]string, error) {
+	return state.Collect(ctx, q, scanSubject, `SELECT source, username FROM login_users WHERE disabled_by = ? ORDER BY id`, byAdministrator)
+}
+
+func scanSubject(row state.Scanner) (string, error) {
+	var u User
+	err := row.Scan(&u.Source, &u.Username)
+	return u.Subject(), err
+}
+
 func (hooks Hooks) endPerson(a *state.Apply, c *clusterv1.EndPerson) (*clusterv1.Empty, error) {
 	accounts, err := person.Own(a.Context(), a.Querier(), c.Subject)
 	if err != nil {
@@ -41,7 +57,15 @@ func (hooks Hooks) endPerson(a *state.Apply, c *clusterv1.EndPerson) (*clusterv1
 				return err
 			}
 		}
-		return nil
+		if !c.Delete {
+			return nil
+		}
+
+		u, err := loadUser(a.Context(), a.Querier(), username.IDOfSubject(c.Subject))
+		if err != nil {
+			return err
+		}
+		return hooks.delete(a, u)
 	}
 
 	if c.FromHost || hooks.KeepAdministrator == nil {

@@ -2,6 +2,7 @@ package person
 
 import (
 	"context"
+	"encoding/json"
 	"path"
 	"slices"
 	"strings"
@@ -68,7 +69,7 @@ func AddMaker(a *state.Apply, name string) error {
 
 	actor := a.Envelope.GetActor()
 	if a.InForce(state.Release13) {
-		actor = subjectOf(actor)
+		actor = SubjectOf(actor)
 	}
 
 	makers, err := usersBehind(a.Context(), a.Querier(), actor)
@@ -124,7 +125,7 @@ func (kinds Kinds) ByMaker(ctx context.Context, q state.Querier, now time.Time) 
 			return nil, err
 		}
 		for _, m := range all {
-			makers, err := usersBehind(ctx, q, subjectOf(m.actor))
+			makers, err := usersBehind(ctx, q, SubjectOf(m.actor))
 			if err != nil {
 				return nil, err
 			}
@@ -136,4 +137,27 @@ func (kinds Kinds) ByMaker(ctx context.Context, q state.Querier, now time.Time) 
 		}
 	}
 	return byMaker, nil
+}
+
+// KeysSeen returns the working API keys of other users that one of a person's accounts has made while logged in. Those that she made
+// with a key of her own end with her.
+func KeysSeen(ctx context.Context, q state.Querier, accounts []string, now time.Time) ([]Secret, error) {
+	if inForce, err := state.InForce(ctx, q, state.Release13); !inForce {
+		return nil, err
+	}
+	subjects, err := json.Marshal(accounts)
+	if err != nil {
+		return nil, err
+	}
+
+	return state.Collect(ctx, q, func(row state.Scanner) (Secret, error) {
+		var id, user string
+		err := row.Scan(&id, &user)
+		return Secret{Resource: "system/users/" + user, Label: "the API key " + id + " of " + user + ", whose program needs a new one first",
+			Command: "csm user apikey delete " + id}, err
+	}, `WITH own (subject) AS (SELECT value FROM json_each(?1))
+		SELECT id, user FROM login_api_keys WHERE expire_time > ?2 AND 'user:' || user NOT IN own
+		AND ?3 || id IN (SELECT name FROM credential_makers WHERE maker IN own)
+		AND ?3 || id NOT IN (SELECT name FROM credential_origins WHERE subject IN own) ORDER BY user, id`,
+		string(subjects), now.UnixMilli(), apiKeys)
 }

@@ -3,6 +3,7 @@ package person
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +15,8 @@ import (
 )
 
 // Some credentials only hand on their maker's access, so they end with that person: join tokens, login links, and the API keys
-// that were made with an API key. The origins of such a credential are the accounts whose own login or key stands behind it.
+// that were made with an API key. The origins of such a credential are the accounts whose own login or key stands behind it, and
+// those keys themselves.
 // What a service user hands on does not end with that user's creator.
 
 // schemaOrigins numbers the table. Rows are written from state.Release13 on.
@@ -29,7 +31,7 @@ CREATE TABLE credential_origins (
 ) STRICT, WITHOUT ROWID;`
 
 var endedWithPerson = events.Type{Name: "person.end-credential", Severity: events.Medium, Security: true,
-	Doc: "A join token, login link or API key ended with the person from whom it came."}
+	Doc: "A join token, login link or API key ended with the person or the API key from which it came."}
 
 // Events lists the audit events of this package.
 var Events = []events.Type{endedWithPerson}
@@ -66,7 +68,7 @@ func originsOfActor(a *state.Apply, name string) ([]string, error) {
 	case strings.HasPrefix(name, apiKeys): // a person has set up a program, which must outlast her
 		return nil, nil
 	default:
-		return []string{subjectOf(actor)}, nil
+		return []string{SubjectOf(actor)}, nil
 	}
 
 	owner, err := ownerOfKey(a.Context(), a.Querier(), key)
@@ -75,11 +77,11 @@ func originsOfActor(a *state.Apply, name string) ([]string, error) {
 	}
 	earlier, err := state.Collect(a.Context(), a.Querier(), state.Text,
 		`SELECT subject FROM credential_origins WHERE name = ? ORDER BY subject`, apiKeys+key)
-	return append(owner, earlier...), err
+	return slices.Concat(owner, []string{actor}, earlier), err
 }
 
-// subjectOf returns the subject of a person's actor. That of a client certificate is its SPIFFE ID.
-func subjectOf(actor string) string {
+// SubjectOf returns the subject of a person's actor. That of a client certificate is its SPIFFE ID.
+func SubjectOf(actor string) string {
 	if id, err := identity.Parse(actor); err == nil && id.Kind == identity.Admin {
 		return rest.CertificateSubject(id.Path)
 	}

@@ -95,9 +95,28 @@ func (a *Application) Foreign(names certificate.Names, commonName string) (forei
 	return foreign
 }
 
-// Owns reports whether a certificate has a name, and no name that is not the application's.
-func (a *Application) Owns(names certificate.Names, commonName string) bool {
+// MayRequest reports whether a certificate has a name, and no name that is not the application's. Only then may the application get it,
+// renew it, or take its key.
+func (a *Application) MayRequest(names certificate.Names, commonName string) bool {
 	return (commonName != "" || !names.Empty()) && len(a.Foreign(names, commonName)) == 0
+}
+
+// Owns is the one rule for whose certificate a leaf is. Its URIs decide, because they are identities and outlast a change of address.
+// A leaf without any needs all its host names and addresses to be the application's, or else its common name if it has neither.
+// The applications of a tenant share no name, so at most one owns a leaf.
+func (a *Application) Owns(names certificate.Names, commonName string) bool {
+	return a.MayRequest(deciding(names, commonName))
+}
+
+// deciding returns the part of a certificate's names that Owns looks at.
+func deciding(names certificate.Names, commonName string) (certificate.Names, string) {
+	switch {
+	case len(names.URIs) > 0:
+		return certificate.Names{URIs: names.URIs}, ""
+	case !names.Empty():
+		return names, ""
+	}
+	return names, commonName
 }
 
 // Overlap returns a name that both applications claim, or "".

@@ -31,7 +31,8 @@ func (x *Index) Owning(names certificate.Names, commonName string) *Application 
 		return nil
 	}
 
-	// An owner has all names, so any one of them finds it.
+	// An owner has all the deciding names, so any one of them finds it.
+	names, commonName = deciding(names, commonName)
 	var candidates []int
 	if all := slices.Concat(names.DNS, names.IPStrings(), names.URIs); len(all) > 0 {
 		candidates = x.claiming(all[0])

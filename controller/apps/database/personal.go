@@ -135,21 +135,21 @@ func (s *Service) recordMade(ctx context.Context, r Role, actual *roles.Ring) {
 // Holding ties personal logins to their user. They end when the user is disabled or deleted.
 var Holding = person.Holding{
 	Rename: func(a *state.Apply, from, to string) error {
-		logins, err := personalLoginsOf(a.Context(), a.Querier(), from)
+		logins, err := liveRolesOf(a.Context(), a.Querier(), FromShell, from)
 		for _, r := range logins {
 			err = errors.Join(err, updateRole(a, r.FullName, `holder = ?`, to))
 		}
 		return err
 	},
 	Stop: func(a *state.Apply, subject string) error {
-		logins, err := personalLoginsOf(a.Context(), a.Querier(), subject)
+		logins, err := liveRolesOf(a.Context(), a.Querier(), FromShell, subject)
 		for _, r := range logins {
 			err = errors.Join(err, End(a, resource.Parent(r.FullName), r.Name, "its user was disabled"))
 		}
 		return err
 	},
 	Describe: func(ctx context.Context, q state.Querier, subject, _ string) (lines []string, _ error) {
-		logins, err := personalLoginsOf(ctx, q, subject)
+		logins, err := liveRolesOf(ctx, q, FromShell, subject)
 		for _, r := range logins {
 			lines = append(lines, "the personal superuser "+r.FullName+" is dropped")
 		}
@@ -157,10 +157,10 @@ var Holding = person.Holding{
 	},
 }
 
-func personalLoginsOf(ctx context.Context, q state.Querier, subject string) ([]Role, error) {
+func liveRolesOf(ctx context.Context, q state.Querier, source, subject string) ([]Role, error) {
 	if in, err := state.InForce(ctx, q, state.Release13); !in {
 		return nil, err
 	}
 	return state.Collect(ctx, q, scanRole, selectRoles+`state IN ('pending', 'active') AND source = ? AND holder = ? ORDER BY name`,
-		FromShell, subject)
+		source, subject)
 }

@@ -74,7 +74,7 @@ func (s *Service) Plan(ctx context.Context, cluster string, file *roles.File) (*
 	}
 	members := map[string][]string{}
 	for _, g := range file.Groups {
-		if members[g.Key()], err = s.membersOf(ctx, g); err != nil {
+		if members[g.Key()], err = s.membersOf(ctx, g, recorded); err != nil {
 			return nil, err
 		}
 	}

@@ -27,6 +27,8 @@ const systemActor = "system"
 // Directory lists the members of groups. *ldap.Directory implements it.
 type Directory interface {
 	Members(ctx context.Context, group string) ([]string, error)
+	// HasLeft asks about one user, who has left if she is deleted, disabled or no longer in the group.
+	HasLeft(ctx context.Context, user, group string) (bool, error)
 }
 
 // Deps is what the service needs besides the environment.

@@ -1,7 +1,7 @@
 // Package holder records the hosts that renew an application's certificate or bundle, and the certificate that each one uses.
 //
 // A holder's certificate changes only when that holder confirms another. Each certificate that it gets joins its lineage in the
-// same transaction, so a new key never escapes a revocation or the end of its requester's account. README.md gives the reasons.
+// same transaction, so a new key never escapes a revocation. README.md gives the reasons.
 package holder
 
 import (

@@ -25,14 +25,25 @@ func requesterOf(ctx context.Context, q state.Querier, actor string) (string, er
 	return actor, err
 }
 
-// checkRequester refuses a renewal if the user who requested the first certificate is disabled or deleted. It accepts a user
-// whom CSM disabled for not logging in, because an application must not stop when its developer merely does not use CSM.
+// checkRequester refuses a renewal if the user who requested the first certificate was disabled or deleted before state.Release13.
+// An administrator may have relied on that. Since then, a file is its application's, and outlasts the person who set it up.
 func checkRequester(ctx context.Context, q state.Querier, requester string) error {
 	id := username.IDOfSubject(requester)
 	if id == "" {
 		return nil
 	}
 
+	if is13, err := state.InForce(ctx, q, state.Release13); err != nil {
+		return err
+	} else if is13 {
+		leftEarlier, err := state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM earlier_leavers WHERE subject = ? OR user = ?`,
+			requester, id).Scan(new(int)))
+		if !leftEarlier {
+			return err
+		}
+	}
+
+	// A user whom CSM disabled for not logging in has not left.
 	present, err := state.Found(q.QueryRowContext(ctx,
 		`SELECT 1 FROM login_users WHERE id = ? AND disabled_by IN ('', 'inactivity', 'absence')`, id).Scan(new(int)))
 	if err != nil || present {
@@ -42,11 +53,14 @@ func checkRequester(ctx context.Context, q state.Querier, requester string) erro
 		Do("an owner of the application replaces them, with `csm bundle renew` or `csm certificate issue`")
 }
 
-// Holding keeps lineages with their requester, and lists what stops with that user.
+// Holding keeps lineages with their requester, and lists what stops with that user before state.Release13.
 var Holding = person.Holding{
 	Rename: person.RenameBy(`UPDATE holders SET requester = ?2 WHERE requester = ?1`,
 		`UPDATE lineages SET requester = ?2 WHERE requester = ?1`),
 	Describe: func(ctx context.Context, q state.Querier, subject, _ string) (lines []string, _ error) {
+		if goesOn, err := state.InForce(ctx, q, state.Release13); err != nil || goesOn {
+			return nil, err
+		}
 		if on, err := state.InForce(ctx, q, Schema); err != nil || !on {
 			return []string{"the self-renewal of files that the user requested, but only once the upgrade is finalized"}, err
 		}

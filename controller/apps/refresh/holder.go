@@ -164,13 +164,20 @@ func (h *Holder) readApplication(ctx context.Context, q state.Querier, cluster s
 	if err != nil {
 		return err
 	}
+	names, commonName := certificate.OfCertificate(h.leaf), h.leaf.Subject.CommonName
 	i := slices.IndexFunc(all, func(app access.Application) bool {
-		return app.Owns(certificate.OfCertificate(h.leaf), h.leaf.Subject.CommonName) && app.ExistedAt(h.record.CreateTime)
+		return app.Owns(names, commonName) && app.ExistedAt(h.record.CreateTime)
 	})
 	if i < 0 || h.leaf.IsCA || h.record.Node != "" || h.record.Identity != "" {
 		return noApplication()
 	}
 	h.application, h.owner = all[i].Name, &all[i]
+	if foreign := all[i].Foreign(names, commonName); len(foreign) > 0 {
+		id := resource.Last(all[i].Name)
+		return fault.New(fault.Refused, "not-an-application", "the application %s does not have the name %.300s", id, foreign[0]).
+			Do("get a certificate for its present names with `csm certificate issue --app %s`", id)
+	}
+
 	h.authority = cmp.Or(all[i].Authority, resource.Parent(h.record.Issuer))
 	h.validity = h.leaf.NotAfter.Sub(h.leaf.NotBefore) - authority.Backdate
 	if err := h.checkAllowed(all[i]); err != nil {

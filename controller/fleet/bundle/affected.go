@@ -22,10 +22,3 @@ func Affected(ctx context.Context, store *state.Store, tenant string, match func
 	}
 	return names, err
 }
-
-// OfApplication returns Affected for the bundles of an application, which is given by its full name.
-func OfApplication(store *state.Store) func(ctx context.Context, application string) ([]string, error) {
-	return func(ctx context.Context, application string) ([]string, error) {
-		return Affected(ctx, store, resource.Segment(application, "tenants"), func(b Bundle) bool { return b.Application == application })
-	}
-}

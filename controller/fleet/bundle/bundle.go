@@ -102,6 +102,8 @@ type Version struct {
 	Unrevocable string
 	// ClientKey is true if the requester made the private key.
 	ClientKey bool
+	// Leaked is true if its file was reported as leaked. It then cannot renew itself, and its key is blocked when it ends.
+	Leaked bool
 	// Certificate and Authority are full names. Anchors holds the SHA-256 of each CA that the file trusts, in hex.
 	Certificate, Authority string
 	Anchors                []string
@@ -180,6 +182,10 @@ func (b Bundle) CheckDownload(v Version, now time.Time) error {
 	if b.Temporary() {
 		remedy = "request access again"
 	}
+	if b.IsOfNode() {
+		remedy = "only the node's agent gets this file; to make it fetch a new one, run `csm bundle revoke " + id + "`"
+	}
+
 	switch {
 	case !v.DownloadTime.IsZero():
 		return fault.New(fault.Conflict, "already-downloaded", "version %d of the bundle %s was downloaded at %s, and CSM keeps no copy",

@@ -1,6 +1,9 @@
 package bundle
 
 import (
+	"fmt"
+	"time"
+
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -43,6 +46,38 @@ func (e ender) applyRevoke(a *state.Apply, c *clusterv1.RevokeBundle) (*clusterv
 	return &clusterv1.Empty{}, err
 }
 
+// Revoke starts to end all versions of a bundle. It runs in Apply.
+func Revoke(a *state.Apply, name string, endRole EndRole) error {
+	_, err := ender{endRole}.applyRevoke(a, &clusterv1.RevokeBundle{Name: name})
+	return err
+}
+
+// applyLeak counts the overlap from now and not from a download, so a leaked file ends even if its successor is never fetched.
+func applyLeak(a *state.Apply, c *clusterv1.ReportBundleLeak) (*clusterv1.Empty, error) {
+	b, _, err := readVersion(a, c.Name, c.Successor)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, v := range b.Live() {
+		if v.Number >= c.Successor {
+			continue
+		}
+
+		end := min(v.EndTime.UnixMilli(), a.Now.UnixMilli()+c.OverlapMs)
+		if v.State != Active { // no application can need it, and a download would move its end
+			end = a.Now.UnixMilli()
+		}
+		if _, err := a.Exec(`UPDATE bundle_versions SET leaked = 1, end_ms = ? WHERE bundle = ? AND number = ?`, end, b.Name, v.Number); err != nil {
+			return nil, fmt.Errorf("mark version %d of %s: %w", v.Number, b.Name, err)
+		}
+		if err := recordChange(a, b, versionEvent(leaked, b, v).With("expireTime", state.Time(end).UTC().Format(time.RFC3339))); err != nil {
+			return nil, err
+		}
+	}
+	return &clusterv1.Empty{}, nil
+}
+
 func (e ender) applyExpire(a *state.Apply, _ *clusterv1.ExpireBundles) (*clusterv1.Empty, error) {
 	a.Routine()
 	due, err := selectBundles(a.Context(), a.Querier(), overdue, a.Now.UnixMilli())
@@ -52,7 +87,9 @@ func (e ender) applyExpire(a *state.Apply, _ *clusterv1.ExpireBundles) (*cluster
 	for _, b := range due[:min(len(due), expireBatch)] {
 		for _, v := range b.Versions {
 			outcome, failure := Expired, ""
-			if v.State == Creating {
+			if v.Leaked {
+				outcome = Revoked
+			} else if v.State == Creating {
 				outcome, failure = Failed, "the controller stopped before the file was made"
 			}
 			if err := e.endVersion(a, b, v, outcome, failure); err != nil {

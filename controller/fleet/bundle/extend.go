@@ -21,7 +21,7 @@ func (b Bundle) CheckExtend(v Version, now time.Time) error {
 	case v.State != Active || !now.Before(v.EndTime):
 		return fault.New(fault.Conflict, "bundle-ended", "version %d of the bundle %s has ended", v.Number, id).
 			Do("ask its owner %s for a new file", b.Owner)
-	case slices.ContainsFunc(b.Versions, func(o Version) bool { return o.Number > v.Number && !o.DownloadTime.IsZero() }):
+	case v.Leaked, slices.ContainsFunc(b.Versions, func(o Version) bool { return o.Number > v.Number && !o.DownloadTime.IsZero() }):
 		return fault.New(fault.Conflict, "bundle-replaced", "version %d of the bundle %s was replaced, and ends at %s", v.Number, id,
 			v.EndTime.UTC().Format(time.RFC3339)).Do("put the newer file in its place, and restart the application")
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 // Holding keeps bundles with their owner, and revokes the temporary access of a user who is disabled or deleted.
@@ -16,7 +15,7 @@ func Holding(endRole EndRole) person.Holding {
 			held, err := temporaryOf(a.Context(), a.Querier(), subject)
 			for _, b := range held {
 				if err == nil {
-					_, err = ender{endRole}.applyRevoke(a, &clusterv1.RevokeBundle{Name: b.Name})
+					err = Revoke(a, b.Name, endRole)
 				}
 			}
 			return err

@@ -3,10 +3,14 @@ package bundle
 import (
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 // From Schema on, controllers can make bundles.
 const Schema = 1100
+
+// schemaLeaked adds the column of Version.Leaked. state.Release13 implies it.
+const schemaLeaked = 10285
 
 // EndingSignal is the resource that changes whenever a version starts to end.
 const EndingSignal = "system/endingBundles"
@@ -65,6 +69,7 @@ var (
 	linked     = events.Type{Name: "bundle.link", Security: true, Doc: "A link for the download of a bundle was made."}
 	downloaded = events.Type{Name: "bundle.download", Security: true, Doc: "A version of a bundle was downloaded."}
 	revoked    = events.Type{Name: "bundle.revoke", Severity: events.Low, Security: true, Doc: "A version of a bundle was revoked."}
+	leaked     = events.Type{Name: "bundle.leak", Severity: events.Medium, Security: true, Doc: "A version of a bundle was reported as leaked."}
 	expired    = events.Type{Name: "bundle.expire", Doc: "The time of a version of a bundle is over."}
 	abandoned  = events.Type{Name: "bundle.abandon", Severity: events.Low, Doc: "A version of a bundle could not be made."}
 	finished   = events.Type{Name: "bundle.finish", Security: true,
@@ -75,7 +80,7 @@ var (
 var Extended = events.Type{Name: "bundle.extend", Security: true, Doc: "The holder of a bundle installed a new certificate or CA."}
 
 // Events lists the types of this package's audit events.
-var Events = []events.Type{created, renewed, completed, linked, downloaded, revoked, expired, abandoned, finished, Extended}
+var Events = []events.Type{created, renewed, completed, linked, downloaded, revoked, leaked, expired, abandoned, finished, Extended}
 
 // EndRole starts to end a login role on a cluster. It runs in Apply, and accepts a role that was never made.
 type EndRole func(a *state.Apply, cluster, role, reason string) error
@@ -86,6 +91,8 @@ func Module(endRole EndRole) state.Module {
 	return state.Module{
 		Name:       "bundle",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "Secure Connect Bundles (csm bundle)"}},
+		Alterations: []state.Alteration{{Number: schemaLeaked, Opens: "replacing a leaked bundle without an outage (`csm bundle renew --leaked`)",
+			SQL: `ALTER TABLE bundle_versions ADD COLUMN leaked INTEGER NOT NULL DEFAULT 0`}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Schema, applyBegin)
 			state.HandleSince(r, Schema, applyComplete)
@@ -94,6 +101,8 @@ func Module(endRole EndRole) state.Module {
 			state.HandleSince(r, Schema, e.applyRevoke)
 			state.HandleSince(r, Schema, e.applyExpire)
 			state.HandleSince(r, Schema, applyFinish)
+			state.HandleSince(r, state.Release13, applyLeak)
+			r.Audit(&clusterv1.ReportBundleLeak{}, leaked)
 		},
 		TenantData: []state.TenantData{
 			{Tables: "bundles.tenant bundle_versions.bundle", Readable: "The settings of connection bundles"},

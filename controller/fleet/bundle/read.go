@@ -82,10 +82,17 @@ func selectBundles(ctx context.Context, q state.Querier, where string, args ...a
 	if on, err := state.InForce(ctx, q, Schema); err != nil || !on {
 		return nil, err
 	}
+	leaked := "false"
+	if on, err := state.InForce(ctx, q, state.Release13); err != nil {
+		return nil, err
+	} else if on {
+		leaked = "v.leaked"
+	}
+
 	rows, err := state.Collect(ctx, q, scanBundle, `SELECT b.name, b.cluster, b.application, b.owner, b.roles, b.keyspace, b.datacenter,
 		b.gateway, b.validity_ms, b.until_ms, b.created_ms, b.revision,
 		v.number, v.state, v.outcome, v.failure, v.role, v.identity, v.login, v.unrevocable, v.client_key, v.certificate, v.authority,
-		v.anchors, v.overlap_ms, v.created_ms, v.downloaded_ms, v.renew_ms, v.not_after_ms, v.end_ms
+		v.anchors, v.overlap_ms, v.created_ms, v.downloaded_ms, v.renew_ms, v.not_after_ms, v.end_ms, `+leaked+`
 		FROM bundles b JOIN bundle_versions v ON v.bundle = b.name WHERE `+where+` ORDER BY b.name, v.number`, args...)
 	for _, b := range rows {
 		if last := len(out) - 1; last >= 0 && out[last].Name == b.Name {
@@ -105,7 +112,7 @@ func scanBundle(r state.Scanner) (b Bundle, err error) {
 	err = r.Scan(&b.Name, &b.Cluster, &b.Application, &b.Owner, &roles, &b.Keyspace, &b.Datacenter,
 		&b.Gateway, &validity, &until, &created, &b.Revision,
 		&v.Number, &v.State, &v.Outcome, &v.Failure, &v.Role, &v.Identity, &v.Login, &v.Unrevocable, &v.ClientKey, &v.Certificate,
-		&v.Authority, &anchors, &overlap, &begun, &downloaded, &renew, &notAfter, &end)
+		&v.Authority, &anchors, &overlap, &begun, &downloaded, &renew, &notAfter, &end, &v.Leaked)
 	if err != nil {
 		return b, err
 	}

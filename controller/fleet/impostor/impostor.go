@@ -123,20 +123,22 @@ func (f *Finder) judge(ctx context.Context, search *ledger.NameSearch, taken nod
 			return nil, fmt.Errorf("parse %s: %w", c.Name, err)
 		}
 
-		owner, err := f.findOwner(ctx, c, leaf.Subject.CommonName)
+		owner, err := f.findOwner(ctx, c)
 		if err != nil {
 			return nil, fmt.Errorf("find the application of %s: %w", c.Name, err)
 		}
 		if owner != nil && owner.AllowNodeNames {
 			continue
 		}
-		if owner == nil && !strings.HasPrefix(c.Actor, acme.ActorPrefix) { // an operator's own, or a gateway's
-			continue
-		}
 
 		found := impostor{fingerprint: resource.Last(c.Name), actor: c.Actor, canServe: canServe(leaf)}
-		if owner != nil {
+		switch deleted := applicationIn(c.Names.URIs); {
+		case owner != nil:
 			found.application = resource.Last(owner.Name)
+		case deleted != "":
+			found.actor = "the former application " + deleted
+		case !strings.HasPrefix(c.Actor, acme.ActorPrefix): // an operator's own, or a gateway's
+			continue
 		}
 		for cluster, host := range taken.HostsFor(issuance.Hosts(c.Names, leaf.Subject.CommonName)) {
 			found.host = host
@@ -152,8 +154,8 @@ func (f *Finder) judge(ctx context.Context, search *ledger.NameSearch, taken nod
 
 // findOwner returns the application whose exception would cover a certificate, or nil. As at issuance, an ACME account
 // has only the exception of its own application.
-func (f *Finder) findOwner(ctx context.Context, c *ledger.Certificate, commonName string) (*access.Application, error) {
-	owner, err := f.applications.Behind(ctx, c.Tenant, c.Names, commonName)
+func (f *Finder) findOwner(ctx context.Context, c *ledger.Certificate) (*access.Application, error) {
+	owner, err := f.applications.OfIssued(ctx, c)
 	if err != nil || owner == nil || !strings.HasPrefix(c.Actor, acme.ActorPrefix) {
 		return owner, err
 	}
@@ -163,6 +165,17 @@ func (f *Finder) findOwner(ctx context.Context, c *ledger.Certificate, commonNam
 		return nil, err
 	}
 	return owner, nil
+}
+
+// applicationIn returns the ID of the application whose identity is among the URIs, or "". It finds the certificates that an earlier
+// release left valid when it deleted their application.
+func applicationIn(uris []string) string {
+	for _, uri := range uris {
+		if id, err := identity.Parse(uri); err == nil && id.Kind == identity.Application {
+			return resource.Last(id.Path)
+		}
+	}
+	return ""
 }
 
 // canServe follows RFC 5280, 4.2.1.12: without the extension, a certificate has every purpose.

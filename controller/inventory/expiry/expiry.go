@@ -5,6 +5,7 @@ package expiry
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strings"
@@ -84,6 +85,8 @@ type Catalog struct {
 	mu sync.Mutex
 	// owners remembers whom Conditions has warned, by resource. The end of an alert is sent after its resource is deleted.
 	owners map[string][]string
+	// names is the last result of namesOf.
+	names map[[sha256.Size]byte]leafNames
 	// ports holds the items of nodePorts, which decodes a report of every node.
 	ports state.Memo[[]ExpiringItem]
 }

@@ -3,6 +3,7 @@ package expiry
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -108,9 +109,6 @@ func (c *Catalog) deletedTenants(ctx context.Context) (map[string]bool, error) {
 	return isDeleted, nil
 }
 
-// maxUnsealed limits the sealed certificates that one list opens to find their applications.
-const maxUnsealed = 1000
-
 // applications returns the first certificate of each application that has no holder. Those of no application share one item
 // for each tenant.
 func (c *Catalog) applications(ctx context.Context, _ Kind) (out []ExpiringItem, _ error) {
@@ -126,18 +124,19 @@ func (c *Catalog) applications(ctx context.Context, _ Kind) (out []ExpiringItem,
 
 	type group struct{ tenant, title string }
 	var groups []group
-	counts, unsealed := map[group]int{}, 0
+	counts := map[group]int{}
+	names := c.namesOf(ctx, issued, func(tenant string) bool { return byTenant[tenant] != nil })
 	for _, x := range issued {
-		g, subject, candidates := group{x.Tenant, "no registered application"}, x.Subject, byTenant[x.Tenant]
-		if subject == "" && candidates != nil && unsealed < maxUnsealed {
-			unsealed++
-			subject = c.sealedSubject(ctx, x.Name())
+		g := group{x.Tenant, "no registered application"}
+		n, isRead := names[x.SHA256]
+		if !isRead {
+			n.commonName = commonNameOf(x.Subject)
 		}
 
 		var owners []string
-		if subject == "" {
+		if !isRead && x.Subject == "" {
 			g.title = "unknown applications"
-		} else if app := candidates.Owning(certificate.Names{}, commonNameOf(subject)); app != nil {
+		} else if app := byTenant[x.Tenant].Owning(n.Names, n.commonName); app != nil {
 			g.title, owners = "application "+resource.Last(app.Name), app.Owners
 		}
 
@@ -154,13 +153,42 @@ func (c *Catalog) applications(ctx context.Context, _ Kind) (out []ExpiringItem,
 	return out, nil
 }
 
-// sealedSubject returns "" if this controller cannot open the certificate.
-func (c *Catalog) sealedSubject(ctx context.Context, name string) string {
-	record, err := c.Ledger.Get(ledger.OptionalBodies(ctx), name)
-	if err != nil {
-		return ""
+// maxRead limits the certificates that one list reads from the ledger. Until a later list has read the others, their subject stands in.
+const maxRead = 1000
+
+// leafNames are what decides about a certificate's application. The index does not hold them.
+type leafNames struct {
+	certificate.Names
+	commonName string
+}
+
+// namesOf returns the names of the wanted tenants' certificates, by SHA-256, as far as this controller can read them. It keeps them
+// for the next list, so the caller must not change the result.
+func (c *Catalog) namesOf(ctx context.Context, issued []appcerts.Certificate, wants func(tenant string) bool) map[[sha256.Size]byte]leafNames {
+	c.mu.Lock()
+	before := c.names
+	c.mu.Unlock()
+
+	names, read := map[[sha256.Size]byte]leafNames{}, 0
+	for _, x := range issued {
+		if n, isKnown := before[x.SHA256]; isKnown {
+			names[x.SHA256] = n
+			continue
+		}
+		if !wants(x.Tenant) || read == maxRead {
+			continue
+		}
+
+		read++
+		if record, err := c.Ledger.Get(ledger.OptionalBodies(ctx), x.Name()); err == nil && !record.Withheld {
+			names[x.SHA256] = leafNames{record.Names, commonNameOf(record.Subject)}
+		}
 	}
-	return record.Subject
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.names = names
+	return names
 }
 
 func commonNameOf(subject string) string {

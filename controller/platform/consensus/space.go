@@ -23,6 +23,7 @@ var revocations = map[string]bool{
 	state.Kind(&clusterv1.RevokeSerials{}):         true,
 	state.Kind(&clusterv1.BlockKey{}):              true,
 	state.Kind(&clusterv1.RevokeBundle{}):          true,
+	state.Kind(&clusterv1.DeleteApplication{}):     true,
 	state.Kind(&clusterv1.RevokeAdmin{}):           true,
 	state.Kind(&clusterv1.EndPerson{}):             true,
 	state.Kind(&clusterv1.RevokeRole{}):            true,

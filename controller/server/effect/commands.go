@@ -94,6 +94,8 @@ func (g guard) effectsOf(ctx context.Context, command proto.Message) ([]effect, 
 		if !c.FromKeyspace {
 			return g.ofSerials(ctx, c)
 		}
+	case *clusterv1.DeleteApplication:
+		return when(g.store.InForce(state.Release13), plan.Revoke, c.Name, "application:delete"), nil
 	case *clusterv1.RevokeBundle:
 		b, err := g.bundle(ctx, c.Name)
 		return when(!b.Temporary(), plan.Revoke, tenantOf(c.Name), "bundle:revoke accessReview:decide"), err

@@ -507,7 +507,7 @@ func (x *SetApplication) GetAllowNodeNames() bool {
 	return false
 }
 
-// DeleteApplication deletes an application. Its certificates stay valid.
+// DeleteApplication deletes an application. Since schema 10300, it also ends its bundles, roles and certificates.
 type DeleteApplication struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -550,6 +550,60 @@ func (x *DeleteApplication) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+// FinishApplicationDeletion records that the certificates of a deleted application are revoked.
+type FinishApplicationDeletion struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The raft index of the deletion.
+	Revision      uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinishApplicationDeletion) Reset() {
+	*x = FinishApplicationDeletion{}
+	mi := &file_cluster_v1_access_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinishApplicationDeletion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinishApplicationDeletion) ProtoMessage() {}
+
+func (x *FinishApplicationDeletion) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_access_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinishApplicationDeletion.ProtoReflect.Descriptor instead.
+func (*FinishApplicationDeletion) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_access_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *FinishApplicationDeletion) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *FinishApplicationDeletion) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
 }
 
 var File_cluster_v1_access_proto protoreflect.FileDescriptor
@@ -597,7 +651,10 @@ const file_cluster_v1_access_proto_rawDesc = "" +
 	"\fself_renewal\x18\xaf\x01 \x01(\bR\vselfRenewal\x12)\n" +
 	"\x10allow_node_names\x18\xb0\x01 \x01(\bR\x0eallowNodeNames\"0\n" +
 	"\x11DeleteApplication\x12\x1b\n" +
-	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04nameBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\"T\n" +
+	"\x19FinishApplicationDeletion\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevisionBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_access_proto_rawDescOnce sync.Once
@@ -611,16 +668,17 @@ func file_cluster_v1_access_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_access_proto_rawDescData
 }
 
-var file_cluster_v1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_cluster_v1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_cluster_v1_access_proto_goTypes = []any{
-	(*GrantRole)(nil),          // 0: csm.cluster.v1.GrantRole
-	(*ExpireRoleBindings)(nil), // 1: csm.cluster.v1.ExpireRoleBindings
-	(*RevokeRole)(nil),         // 2: csm.cluster.v1.RevokeRole
-	(*SetRole)(nil),            // 3: csm.cluster.v1.SetRole
-	(*DeleteRole)(nil),         // 4: csm.cluster.v1.DeleteRole
-	(*ChangeGroup)(nil),        // 5: csm.cluster.v1.ChangeGroup
-	(*SetApplication)(nil),     // 6: csm.cluster.v1.SetApplication
-	(*DeleteApplication)(nil),  // 7: csm.cluster.v1.DeleteApplication
+	(*GrantRole)(nil),                 // 0: csm.cluster.v1.GrantRole
+	(*ExpireRoleBindings)(nil),        // 1: csm.cluster.v1.ExpireRoleBindings
+	(*RevokeRole)(nil),                // 2: csm.cluster.v1.RevokeRole
+	(*SetRole)(nil),                   // 3: csm.cluster.v1.SetRole
+	(*DeleteRole)(nil),                // 4: csm.cluster.v1.DeleteRole
+	(*ChangeGroup)(nil),               // 5: csm.cluster.v1.ChangeGroup
+	(*SetApplication)(nil),            // 6: csm.cluster.v1.SetApplication
+	(*DeleteApplication)(nil),         // 7: csm.cluster.v1.DeleteApplication
+	(*FinishApplicationDeletion)(nil), // 8: csm.cluster.v1.FinishApplicationDeletion
 }
 var file_cluster_v1_access_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
@@ -641,7 +699,7 @@ func file_cluster_v1_access_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_access_proto_rawDesc), len(file_cluster_v1_access_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

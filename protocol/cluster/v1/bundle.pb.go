@@ -596,6 +596,69 @@ func (x *RevokeBundle) GetFailure() string {
 	return ""
 }
 
+// ReportBundleLeak stops the self-renewal of a bundle's older versions, and limits their time. Replies Empty.
+type ReportBundleLeak struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The first version that has not leaked.
+	Successor uint32 `protobuf:"varint,2,opt,name=successor,proto3" json:"successor,omitempty"`
+	// How long the older versions may still work.
+	OverlapMs     int64 `protobuf:"varint,3,opt,name=overlap_ms,json=overlapMs,proto3" json:"overlap_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportBundleLeak) Reset() {
+	*x = ReportBundleLeak{}
+	mi := &file_cluster_v1_bundle_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportBundleLeak) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportBundleLeak) ProtoMessage() {}
+
+func (x *ReportBundleLeak) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_bundle_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportBundleLeak.ProtoReflect.Descriptor instead.
+func (*ReportBundleLeak) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_bundle_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ReportBundleLeak) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ReportBundleLeak) GetSuccessor() uint32 {
+	if x != nil {
+		return x.Successor
+	}
+	return 0
+}
+
+func (x *ReportBundleLeak) GetOverlapMs() int64 {
+	if x != nil {
+		return x.OverlapMs
+	}
+	return 0
+}
+
 // ExpireBundles starts to end the versions whose time is over, and forgets old ones. Replies Empty.
 type ExpireBundles struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -605,7 +668,7 @@ type ExpireBundles struct {
 
 func (x *ExpireBundles) Reset() {
 	*x = ExpireBundles{}
-	mi := &file_cluster_v1_bundle_proto_msgTypes[7]
+	mi := &file_cluster_v1_bundle_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -617,7 +680,7 @@ func (x *ExpireBundles) String() string {
 func (*ExpireBundles) ProtoMessage() {}
 
 func (x *ExpireBundles) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_bundle_proto_msgTypes[7]
+	mi := &file_cluster_v1_bundle_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -630,7 +693,7 @@ func (x *ExpireBundles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireBundles.ProtoReflect.Descriptor instead.
 func (*ExpireBundles) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_bundle_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_bundle_proto_rawDescGZIP(), []int{8}
 }
 
 // FinishBundleVersion records that the certificate of an ending version is revoked and its role has ended. Replies Empty.
@@ -644,7 +707,7 @@ type FinishBundleVersion struct {
 
 func (x *FinishBundleVersion) Reset() {
 	*x = FinishBundleVersion{}
-	mi := &file_cluster_v1_bundle_proto_msgTypes[8]
+	mi := &file_cluster_v1_bundle_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -656,7 +719,7 @@ func (x *FinishBundleVersion) String() string {
 func (*FinishBundleVersion) ProtoMessage() {}
 
 func (x *FinishBundleVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_bundle_proto_msgTypes[8]
+	mi := &file_cluster_v1_bundle_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -669,7 +732,7 @@ func (x *FinishBundleVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishBundleVersion.ProtoReflect.Descriptor instead.
 func (*FinishBundleVersion) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_bundle_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_bundle_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FinishBundleVersion) GetName() string {
@@ -706,7 +769,7 @@ type ExtendBundleVersion struct {
 
 func (x *ExtendBundleVersion) Reset() {
 	*x = ExtendBundleVersion{}
-	mi := &file_cluster_v1_bundle_proto_msgTypes[9]
+	mi := &file_cluster_v1_bundle_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -718,7 +781,7 @@ func (x *ExtendBundleVersion) String() string {
 func (*ExtendBundleVersion) ProtoMessage() {}
 
 func (x *ExtendBundleVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_bundle_proto_msgTypes[9]
+	mi := &file_cluster_v1_bundle_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -731,7 +794,7 @@ func (x *ExtendBundleVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendBundleVersion.ProtoReflect.Descriptor instead.
 func (*ExtendBundleVersion) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_bundle_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_bundle_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ExtendBundleVersion) GetName() string {
@@ -848,7 +911,12 @@ const file_cluster_v1_bundle_proto_rawDesc = "" +
 	"\fRevokeBundle\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12!\n" +
-	"\afailure\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\afailure\"\x0f\n" +
+	"\afailure\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\afailure\"l\n" +
+	"\x10ReportBundleLeak\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x1c\n" +
+	"\tsuccessor\x18\x02 \x01(\rR\tsuccessor\x12\x1d\n" +
+	"\n" +
+	"overlap_ms\x18\x03 \x01(\x03R\toverlapMs\"\x0f\n" +
 	"\rExpireBundles\"J\n" +
 	"\x13FinishBundleVersion\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x16\n" +
@@ -876,7 +944,7 @@ func file_cluster_v1_bundle_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_bundle_proto_rawDescData
 }
 
-var file_cluster_v1_bundle_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_cluster_v1_bundle_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_cluster_v1_bundle_proto_goTypes = []any{
 	(*BundleSpec)(nil),            // 0: csm.cluster.v1.BundleSpec
 	(*BeginBundleVersion)(nil),    // 1: csm.cluster.v1.BeginBundleVersion
@@ -885,9 +953,10 @@ var file_cluster_v1_bundle_proto_goTypes = []any{
 	(*LinkBundleVersion)(nil),     // 4: csm.cluster.v1.LinkBundleVersion
 	(*DownloadBundleVersion)(nil), // 5: csm.cluster.v1.DownloadBundleVersion
 	(*RevokeBundle)(nil),          // 6: csm.cluster.v1.RevokeBundle
-	(*ExpireBundles)(nil),         // 7: csm.cluster.v1.ExpireBundles
-	(*FinishBundleVersion)(nil),   // 8: csm.cluster.v1.FinishBundleVersion
-	(*ExtendBundleVersion)(nil),   // 9: csm.cluster.v1.ExtendBundleVersion
+	(*ReportBundleLeak)(nil),      // 7: csm.cluster.v1.ReportBundleLeak
+	(*ExpireBundles)(nil),         // 8: csm.cluster.v1.ExpireBundles
+	(*FinishBundleVersion)(nil),   // 9: csm.cluster.v1.FinishBundleVersion
+	(*ExtendBundleVersion)(nil),   // 10: csm.cluster.v1.ExtendBundleVersion
 }
 var file_cluster_v1_bundle_proto_depIdxs = []int32{
 	0, // 0: csm.cluster.v1.BeginBundleVersion.spec:type_name -> csm.cluster.v1.BundleSpec
@@ -909,7 +978,7 @@ func file_cluster_v1_bundle_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_bundle_proto_rawDesc), len(file_cluster_v1_bundle_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -603,7 +603,9 @@ type EndPerson struct {
 	// A user, or the holder of a client certificate.
 	Subject string `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
 	// The command comes from a controller's local socket, which can always create an administrator. So none needs to remain.
-	FromHost      bool `protobuf:"varint,2,opt,name=from_host,json=fromHost,proto3" json:"from_host,omitempty"`
+	FromHost bool `protobuf:"varint,2,opt,name=from_host,json=fromHost,proto3" json:"from_host,omitempty"`
+	// The subject is a user, and is deleted instead of disabled.
+	Delete        bool `protobuf:"varint,3,opt,name=delete,proto3" json:"delete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -648,6 +650,13 @@ func (x *EndPerson) GetSubject() string {
 func (x *EndPerson) GetFromHost() bool {
 	if x != nil {
 		return x.FromHost
+	}
+	return false
+}
+
+func (x *EndPerson) GetDelete() bool {
+	if x != nil {
+		return x.Delete
 	}
 	return false
 }
@@ -1650,8 +1659,10 @@ func (x *CreateAPIKey) GetRenews() bool {
 
 // DeleteAPIKey revokes an API key.
 type DeleteAPIKey struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Since schema 10300: also end the keys, login links and join tokens that were made with it.
+	Descendants   bool `protobuf:"varint,2,opt,name=descendants,proto3" json:"descendants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1691,6 +1702,13 @@ func (x *DeleteAPIKey) GetId() string {
 		return x.Id
 	}
 	return ""
+}
+
+func (x *DeleteAPIKey) GetDescendants() bool {
+	if x != nil {
+		return x.Descendants
+	}
+	return false
 }
 
 // RecordAPIKeyUse sets the time of last use of several keys to now.
@@ -1926,10 +1944,11 @@ const file_cluster_v1_login_proto_rawDesc = "" +
 	"\rACTION_UNLOCK\x10\x03\x12\x11\n" +
 	"\rACTION_DELETE\x10\x04\x12\x12\n" +
 	"\x0eACTION_LOG_OUT\x10\x05\x12\x14\n" +
-	"\x10ACTION_RESET_MFA\x10\x06\"K\n" +
+	"\x10ACTION_RESET_MFA\x10\x06\"c\n" +
 	"\tEndPerson\x12!\n" +
 	"\asubject\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\asubject\x12\x1b\n" +
-	"\tfrom_host\x18\x02 \x01(\bR\bfromHost\"\x9d\x01\n" +
+	"\tfrom_host\x18\x02 \x01(\bR\bfromHost\x12\x16\n" +
+	"\x06delete\x18\x03 \x01(\bR\x06delete\"\x9d\x01\n" +
 	"\x0fSetUserPassword\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12#\n" +
@@ -2017,9 +2036,10 @@ const file_cluster_v1_login_proto_rawDesc = "" +
 	"\x05scope\x18\x06 \x01(\tR\x05scope\x12\x1f\n" +
 	"\vlifetime_ms\x18\a \x01(\x03R\n" +
 	"lifetimeMs\x12\x16\n" +
-	"\x06renews\x18d \x01(\bR\x06renews\"\x1e\n" +
+	"\x06renews\x18d \x01(\bR\x06renews\"@\n" +
 	"\fDeleteAPIKey\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"9\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
+	"\vdescendants\x18\x02 \x01(\bR\vdescendants\"9\n" +
 	"\x0fRecordAPIKeyUse\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x14\n" +
 	"\x05renew\x18d \x01(\bR\x05renew\"\x96\x01\n" +

@@ -3,6 +3,7 @@ package loginapi
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"regexp"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -62,6 +64,7 @@ func (s *api) apiKeys() {
 	type deletion struct {
 		APIKeyPath
 		rest.Created
+		Orphan bool `query:"orphan" doc:"keep the keys, login links and join tokens that were made with this key"`
 	}
 	op := operations("apiKeys")
 	rest.Handle(s.API, s.Watchable(op(http.MethodGet, "/v1/system/apiKeys", "listApiKeys",
@@ -91,7 +94,7 @@ func (s *api) apiKeys() {
 	rest.Handle(s.API, op(http.MethodDelete, "/v1/system/apiKeys/{apiKey}", "deleteApiKey", "Delete an API key"),
 		"apiKey:delete",
 		func(ctx context.Context, in *deletion) (*struct{}, error) {
-			return nil, s.logins.DeleteAPIKey(ctx, in.Key, rest.Actor(ctx))
+			return nil, s.deleteAPIKey(ctx, in.Key, in.Orphan)
 		})
 
 	handleOwn(s, http.MethodGet, "/apiKeys", "listOwnApiKeys", "List your API keys",
@@ -115,8 +118,24 @@ func (s *api) apiKeys() {
 			} else if k.User != user {
 				return nil, login.NoAPIKey(in.Key)
 			}
-			return nil, s.logins.DeleteAPIKey(ctx, in.Key, rest.Actor(ctx))
+			return nil, s.deleteAPIKey(ctx, in.Key, in.Orphan)
 		})
+}
+
+// deleteAPIKey names what ends with the key, because the request has no plan.
+func (s *api) deleteAPIKey(ctx context.Context, id string, keepMade bool) error {
+	made, err := state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
+		return s.Credentials.Ending(ctx, q, rest.APIKeySubject(id), s.Env.Clock.Now())
+	})
+	if err != nil {
+		return err
+	}
+
+	err = s.logins.DeleteAPIKey(ctx, id, keepMade, rest.Actor(ctx))
+	if rest.Effect(err) == nil && !keepMade && len(made) > 0 {
+		rest.AddWarning(ctx, fmt.Sprintf("what was made with this key ends too (%d): %.500s", len(made), strings.Join(made, "; ")))
+	}
+	return err
 }
 
 func (s *api) listAPIKeys(ctx context.Context, user string, l rest.List) (*rest.PageOutput[APIKey], error) {

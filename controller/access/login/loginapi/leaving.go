@@ -19,28 +19,27 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// maxListed limits each list in a plan.
-const maxListed = 25
+// maxListed limits each list in a plan, so that it fits one screen.
+const maxListed = 6
 
 // disableUser ends the person. Until the upgrade is finalized, the controllers can disable only the one account.
 func (s *api) disableUser(ctx context.Context, in *struct {
 	UserPath
 	rest.Created
 }) (*rest.One[User], error) {
-	end := s.endPerson
-	if !s.Env.Store.InForce(state.Release13) {
-		end = func(ctx context.Context, id string) error {
-			return s.changeUser(ctx, id, clusterv1.ChangeUser_ACTION_DISABLE)
-		}
+	var err error
+	if s.Env.Store.InForce(state.Release13) {
+		err = s.endPerson(ctx, in.User, s.logins.EndPerson)
+	} else {
+		err = s.changeUser(ctx, in.User, clusterv1.ChangeUser_ACTION_DISABLE)
 	}
-
-	if err := end(ctx, in.User); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	return s.userDetails(ctx, in.User)
 }
 
-func (s *api) endPerson(ctx context.Context, id string) error {
+func (s *api) endPerson(ctx context.Context, id string, end func(ctx context.Context, subject, actor string) error) error {
 	u, err := s.logins.User(ctx, id)
 	if err != nil {
 		return err
@@ -56,17 +55,17 @@ func (s *api) endPerson(ctx context.Context, id string) error {
 	if err := s.authorizer.CheckAdministratorStays(ctx, s.logins.Sources, loses); err != nil {
 		return err
 	}
-	return s.logins.EndPerson(ctx, u.Subject(), rest.Actor(ctx))
+	return end(ctx, u.Subject(), rest.Actor(ctx))
 }
 
 // A leaving is what ends with a user, in the words of a plan.
 type leaving struct{ accounts, credentials, others []string }
 
-// readLeaving follows the commands: only the operation disableUser reaches other accounts, and disableAccountUser ends nothing that
-// the user has handed on.
+// readLeaving follows the commands: the operation disableAccountUser reaches no other account, and ends nothing that the user has
+// handed on.
 func (s *api) readLeaving(ctx context.Context, q state.Querier, u login.User, operation string) (l leaving, err error) {
 	subjects := []string{u.Subject()}
-	if operation == "disableUser" && s.Env.Store.InForce(state.Release13) {
+	if operation != "disableAccountUser" && s.Env.Store.InForce(state.Release13) {
 		if subjects, err = person.Own(ctx, q, u.Subject()); err != nil {
 			return l, err
 		}
@@ -124,8 +123,45 @@ func (s *api) describeLeaving(ctx context.Context, c *rest.Call, p *plan.Plan) e
 	addList(p, "stops: ", distinct(append([]string{"the user's jobs"}, ending.others...)), "")
 	addList(p, "not changed: the same person's account ", without(accounts, append(ended, ending.accounts...)), "")
 	addList(p, "keeps working: ", without(credentials, ending.credentials), "; `csm user get` lists all")
-	p.Add("certificates that the user requested stay valid; `csm audit search --actor %q` finds them", u.Subject())
+
+	var seen []string
+	for _, secret := range s.secretsSeen(ctx, u) {
+		seen = append(seen, secret.Label+"; run `"+secret.Command+"`")
+	}
+	addList(p, "has seen: ", seen, "; `csm user get` lists all once the user is disabled")
+
+	stay := "stay valid"
+	if s.Env.Store.InForce(state.Release13) {
+		stay = "stay valid, and go on renewing"
+	}
+	p.Add("the files of applications that the user requested %s; `csm audit search --actor %q` finds them", stay, u.Subject())
 	return err
+}
+
+// secretsSeen has no error, because an archive that is out of reach must not keep a person from being disabled.
+func (s *api) secretsSeen(ctx context.Context, u login.User) []person.Secret {
+	var accounts []string
+	var secrets []person.Secret
+	err := s.Env.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		if accounts, err = person.Own(ctx, q, u.Subject()); err != nil {
+			return err
+		}
+		secrets, err = person.KeysSeen(ctx, q, accounts, s.Env.Clock.Now())
+		return err
+	})
+
+	if err == nil && s.SecretsSeen != nil {
+		var more []person.Secret
+		more, err = s.SecretsSeen(ctx, accounts)
+		secrets = append(more, secrets...)
+	}
+
+	if err != nil {
+		s.Env.Logger.Warn("failed to find the secrets that a user has seen", "user", u.Subject(), "error", err)
+		secrets = append(secrets, person.Secret{Resource: u.Name(), Label: "perhaps more, which CSM cannot look up now",
+			Command: "csm user get " + u.Name()})
+	}
+	return secrets
 }
 
 func distinct(lines []string) []string { return slices.Compact(slices.Sorted(slices.Values(lines))) }

@@ -8,7 +8,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -42,6 +44,8 @@ type User struct {
 	SamePerson        []string `json:"samePerson,omitempty" doc:"other accounts that count as this person in approvals; not in lists"`
 	EndedAccounts     []string `json:"endedAccounts,omitempty" doc:"those of samePerson that are disabled or revoked; not in lists"`
 	Credentials       []string `json:"credentials,omitempty" doc:"what the user made that works without the user; not in lists"`
+
+	Secrets []person.Secret `json:"secrets,omitempty" doc:"what a disabled user has seen that still works; not in lists"`
 }
 
 // Factor is an authenticator app or a security key.
@@ -91,6 +95,10 @@ func (s *api) userDetails(ctx context.Context, id string) (*rest.One[User], erro
 	if out.SamePerson, out.EndedAccounts, out.Credentials, err = s.outliving(ctx, u); err != nil {
 		return nil, err
 	}
+	if u.DisabledBy != "" {
+		out.Secrets = s.secretsSeen(ctx, u)
+	}
+
 	factors, err := s.logins.Factors(ctx, id)
 	for _, f := range factors {
 		if f.Kind == login.Recovery {
@@ -162,8 +170,11 @@ func (s *api) userActions() {
 				return s.userDetails(ctx, in.User)
 			})
 	}
-	rest.Handle(s.API, op(http.MethodDelete, usersPath+"/{user}", "deleteUser", "Delete a user"), "user:delete",
+	rest.Handle(s.API, op(http.MethodDelete, usersPath+"/{user}", "deleteUser", "Delete a user, and end the person's other accounts"), "user:delete",
 		func(ctx context.Context, in *input) (*struct{}, error) {
+			if s.Env.Store.InForce(state.Release13) {
+				return nil, s.endPerson(ctx, in.User, s.logins.DeletePerson)
+			}
 			return nil, s.changeUser(ctx, in.User, clusterv1.ChangeUser_ACTION_DELETE)
 		})
 	s.Dangerous(rest.Danger{Verb: "reset MFA of",

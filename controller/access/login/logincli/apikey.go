@@ -80,11 +80,14 @@ func apiKeyList(a *cli.App) *cobra.Command {
 
 func apiKeyDelete(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "delete ID", Short: "Delete an API key; it stops working at once",
-		Long: "ID is the key's ID from `csm user apikey list`, or the key itself.", Args: cobra.ExactArgs(1),
+		Long: "ID is the key's ID from `csm user apikey list`, or the key itself.\n" +
+			"The keys, login links and join tokens that were made with it end too.", Args: cobra.ExactArgs(1),
 		Example: "  csm user apikey delete 7hq2mc4xk5tdw3yz"}
+	orphan := c.Flags().Bool("orphan", false, "keep what was made with this key, such as its own successor")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		id, _, _ := strings.Cut(strings.TrimPrefix(resource.Last(args[0]), "csmk_"), "_") // the secret stays out of the URL
-		err := ownOrAny(s, op.DeleteOwnAPIKey("account/apiKeys/"+id), op.DeleteAPIKey("system/apiKeys/"+id))
+		err := ownOrAny(s, op.DeleteOwnAPIKey("account/apiKeys/"+id, op.DeleteOwnAPIKeyQuery{Orphan: *orphan}),
+			op.DeleteAPIKey("system/apiKeys/"+id, op.DeleteAPIKeyQuery{Orphan: *orphan}))
 		return done(s, err, "deleted the API key %s", id)
 	})
 }

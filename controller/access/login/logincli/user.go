@@ -124,6 +124,9 @@ func userView(s *cli.Session, u api.User) ui.View {
 	for _, credential := range u.Credentials {
 		p.Add("made", "%s", credential)
 	}
+	for _, secret := range u.Secrets {
+		p.Add("has seen", "%s\nrun: %s", secret.Label, secret.Command)
+	}
 	return ui.View{Pairs: p}
 }
 
@@ -197,8 +200,8 @@ func userAction(a *cli.App, verb string, request func(name string) op.Request[ap
 // userDisable asks for no confirmation, because it is the first step after a theft.
 func userDisable(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "disable USER", Short: "Disable a user, and stop all that acts for the user",
-		Long: "This also ends the client certificate of that name, linked accounts, API keys, and the person's links and join tokens.\n" +
-			"--dry-run shows what stops, and which credentials that the user made keep working.",
+		Long: "This also ends the client certificate of that name, linked accounts, API keys, database logins, and the person's links and join tokens.\n" +
+			"What the person set up keeps working. csm lists the secrets that she has seen, and how to replace them; --dry-run shows it all first.",
 		Example: "  csm user disable ada --dry-run\n  csm user disable ada"}
 	onlyThisAccount := c.Flags().Bool("only-this-account", false, "end only this user's sessions and API keys, because the person stays")
 	return onUser(a, c, func(s *cli.Session, name string) error {
@@ -223,6 +226,9 @@ func userDisable(a *cli.App) *cobra.Command {
 			for _, credential := range u.Credentials {
 				s.Say("keeps working: %s", credential)
 			}
+			for _, secret := range u.Secrets {
+				s.Say("has seen: %s; run `%s`", secret.Label, secret.Command)
+			}
 			return view
 		})
 	})
@@ -231,7 +237,8 @@ func userDisable(a *cli.App) *cobra.Command {
 func userDelete(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "delete USER", Short: "Delete a user with all sessions, API keys and roles",
 		Example: "  csm user delete ada",
-		Long:    "A user of a directory can log in again afterwards. To keep such a user out, use `csm user disable`."}
+		Long: "The person's other accounts end as with `csm user disable`.\n" +
+			"A user of a directory can log in again afterwards. To keep such a user out, use `csm user disable`."}
 	return onUser(a, c, func(s *cli.Session, name string) error {
 		return cli.SayConfirmed(s, op.DeleteUser(name), "deleted %s", name)
 	})

@@ -19,7 +19,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const defaultOverlap = "7d"
+// The overlap after a leak is the time for one deployment.
+const defaultOverlap, overlapAfterLeak = "7d", "1h"
 
 // NewBundleBody asks for a bundle.
 type NewBundleBody struct {
@@ -39,7 +40,15 @@ type NewBundleBody struct {
 // RenewBundleBody asks for a new version of a bundle.
 type RenewBundleBody struct {
 	Overlap string `json:"overlap,omitempty" maxLength:"32" example:"7d" doc:"how long older versions work after this one is downloaded; default: 7d"`
+	Leaked  bool   `json:"leaked,omitempty" doc:"the older versions have leaked: they stop renewing, and their overlap starts now and defaults to 1h"`
 	BundleOptions
+}
+
+func (b RenewBundleBody) overlap() string {
+	if b.Leaked {
+		return cmp.Or(b.Overlap, overlapAfterLeak)
+	}
+	return cmp.Or(b.Overlap, defaultOverlap)
 }
 
 // BundleOptions apply to one version.
@@ -187,7 +196,8 @@ func (s *api) draftRenew(ctx context.Context, name string, body RenewBundleBody)
 			return nil, err
 		}
 	}
-	if o.Overlap, err = rest.Span("overlap", cmp.Or(body.Overlap, defaultOverlap)); err != nil {
+	o.Leaked = body.Leaked
+	if o.Overlap, err = rest.Span("overlap", body.overlap()); err != nil {
 		return nil, err
 	}
 	return s.bundles.Check(ctx, o)
@@ -204,11 +214,16 @@ func (s *api) describeCreate(ctx context.Context, c *rest.Call, p *plan.Plan) er
 func (s *api) describeRenew(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	body := rest.BodyOf[RenewBundleBody](c)
 	d, err := s.draftRenew(ctx, c.Name, body)
-	if err == nil {
-		describeDraft(d, p)
-		p.Add("older versions end %s after the new one is downloaded", cmp.Or(body.Overlap, defaultOverlap))
+	if err != nil {
+		return err
 	}
-	return err
+
+	describeDraft(d, p)
+	if body.Leaked {
+		return s.describeLeak(ctx, c.Name, body.overlap(), p)
+	}
+	p.Add("older versions end %s after the new one is downloaded", body.overlap())
+	return nil
 }
 
 func describeDraft(d *lifecycle.Draft, p *plan.Plan) {

@@ -2,6 +2,7 @@ package bundleapi
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -34,11 +35,14 @@ func conditions(s *lifecycle.Service) health.Source {
 			out = append(out, conditionsOf(b, s.Clock.Now())...)
 			out = append(out, loginConditions(b, rings[b.Cluster])...)
 		}
-		return out, nil
+		return append(out, leakConditions(all)...), nil
 	}
 }
 
 var (
+	bundleLeaked = health.Define(health.Kind{Type: "bundle-leaked", Scope: health.Cluster, Severity: health.Warning,
+		Check: health.CheckSafety, Advice: true, Exposes: true, Runbook: "file-leaked",
+		Doc: "A leaked version of a bundle works while its application moves to a new one."})
 	bundleOldCA = health.Define(health.Kind{Type: "bundle-old-ca", Scope: health.Tenant, Severity: health.Warning,
 		Check: health.CheckControllers, Doc: "A bundle was made before its cluster changed its CA."})
 	bundleExpires = health.Define(health.Kind{Type: "bundle-expires", Scope: health.Tenant, Severity: health.Warning,
@@ -74,6 +78,28 @@ func conditionsOf(b Bundle, now time.Time) (out []health.Condition) {
 		v := b.Versions[i]
 		out = append(out, bundleEndPending.On(b.Name, "version %d of the bundle %s may still work on some nodes: %s",
 			v.Number, id, v.Detail).From(v.ExpireTime).Do("bring the nodes back; CSM keeps trying"))
+	}
+	return out
+}
+
+// leakConditions returns one condition for each cluster that a leaked version may still open. It describes the first.
+func leakConditions(open []Bundle) (out []health.Condition) {
+	at := map[string]int{}
+	for _, b := range open {
+		for _, v := range b.Versions {
+			if !v.Leaked {
+				continue
+			}
+
+			if _, found := at[b.Cluster]; !found {
+				id := resource.Last(b.Name)
+				at[b.Cluster] = len(out)
+				out = append(out, bundleLeaked.On(b.Cluster, "the leaked version %d of the bundle %s works for anyone who has it, until %s",
+					v.Number, id, v.ExpireTime.UTC().Format(time.RFC3339)).
+					Fix("restart the application with the new file, then run {}", fmt.Sprintf("csm bundle revoke %s --version %d", id, v.Number)))
+			}
+			out[at[b.Cluster]].Affected++
+		}
 	}
 	return out
 }

@@ -57,6 +57,7 @@ type BundleVersion struct {
 	Identity     string    `json:"identity" doc:"the SPIFFE ID in its certificate"`
 	Certificate  string    `json:"certificate,omitempty"`
 	ClientKey    bool      `json:"clientKey,omitempty" doc:"the requester made the private key, and the file does not hold it"`
+	Leaked       bool      `json:"leaked,omitempty" doc:"its file was reported as leaked"`
 	CreateTime   time.Time `json:"createTime"`
 	DownloadTime time.Time `json:"downloadTime,omitzero"`
 	ExpireTime   time.Time `json:"expireTime" doc:"when it ends or ended; while it is waiting, the deadline of its download"`
@@ -211,7 +212,7 @@ func (w *viewer) roleOf(ctx context.Context, b bundle.Bundle, v bundle.Version) 
 func viewOfVersion(v bundle.Version, role database.Role) BundleVersion {
 	out := BundleVersion{Number: v.Number, State: string(v.State), Identity: v.Identity, Certificate: v.Certificate, ClientKey: v.ClientKey,
 		CreateTime: v.CreateTime, DownloadTime: v.DownloadTime, ExpireTime: v.EndTime, LastUseTime: role.LastUseTime, Detail: role.Problem,
-		login: v.Login}
+		Leaked: v.Leaked, login: v.Login}
 	if v.Login != database.LoginNone {
 		out.Role = v.Role
 	}

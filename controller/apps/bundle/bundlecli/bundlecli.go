@@ -95,6 +95,9 @@ func bundleView(s *cli.Session, b api.Bundle) ui.View {
 func describeVersion(s *cli.Session, v api.BundleVersion) string {
 	when := map[string]string{"creating": "until", "waiting": "for its download until", "active": "until", "ending": "since"}
 	lines := []string{fmt.Sprintf("%s %s %s", v.State, cli.Pick(when[v.State], "at"), s.At(v.ExpireTime))}
+	if v.Leaked {
+		lines[0] = "leaked; " + lines[0]
+	}
 	if v.Role != "" {
 		lines = append(lines, fmt.Sprintf("role %s, last use: %s", v.Role, lastUse(s, v.LastUseTime)))
 	}

@@ -22,6 +22,8 @@ type delivery struct {
 	output
 	link, jmx, allowUnrevocable bool
 	csr                         string
+	// leaked asks for a confirmation, because the application then has a deadline.
+	leaked bool
 }
 
 func (d *delivery) addFlags(c *cobra.Command) {
@@ -67,13 +69,15 @@ func create(a *cli.App) *cobra.Command {
 func renew(a *cli.App) *cobra.Command {
 	var d delivery
 	c := onBundle(a, "renew", "Get a new version of a bundle; older versions work for a while",
-		"  csm bundle renew orders-prod-eu --out orders.zip --replace\n  csm bundle renew orders-prod-eu --overlap 1h --link")
+		"  csm bundle renew orders-prod-eu --out orders.zip --replace\n  csm bundle renew orders-prod-eu --overlap 1h --link\n"+
+			"  csm bundle renew orders-prod-eu --leaked --out orders.zip --replace --reason 'it was in a public repository'")
 	c.Long = "The overlap starts when the new version is downloaded. Restart the application with the new file before it is over.\n" + keyHelp
-	overlap := c.Flags().String("overlap", "7d", "how long older versions go on working")
+	overlap := c.Flags().String("overlap", "", "how long older versions go on working (default 7d, or 1h with --leaked)")
+	c.Flags().BoolVar(&d.leaked, "leaked", false, "the file has leaked: its copies stop renewing, and the overlap starts now")
 	d.addFlags(c)
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		return d.order(s, resource.Last(args[0]), func(csr string) op.Request[api.Bundle] {
-			body := api.RenewBundleBody{Overlap: *overlap, CSR: csr, AllowUnrevocable: d.allowUnrevocable, Jmx: d.jmx}
+			body := api.RenewBundleBody{Overlap: *overlap, Leaked: d.leaked, CSR: csr, AllowUnrevocable: d.allowUnrevocable, Jmx: d.jmx}
 			return op.RenewBundle(nameOf(s, args[0]), body)
 		})
 	})
@@ -110,7 +114,12 @@ func (d *delivery) order(s *cli.Session, id string, request func(csr string) op.
 		return err
 	}
 	s.Wait = s.Wait || key != nil // the key lives only in this process, so it must outlast an approval
-	b, raw, err := cli.Send(s, request(csr))
+	send := cli.Send[api.Bundle]
+	if d.leaked {
+		send = cli.SendConfirmed[api.Bundle]
+	}
+
+	b, raw, err := send(s, request(csr))
 	switch {
 	case err != nil:
 		return err

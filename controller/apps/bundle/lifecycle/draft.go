@@ -28,6 +28,8 @@ type Order struct {
 	// Renew asks for another version of an existing bundle, whose older versions then work for Overlap.
 	Renew   bool
 	Overlap time.Duration
+	// Leaked says that the older versions have leaked. Their overlap then starts at once.
+	Leaked bool
 	// CSR is a certificate request in DER. Without one, the controller makes the key.
 	CSR []byte
 	// AllowUnrevocable accepts a ring that cannot end open sessions.
@@ -70,6 +72,10 @@ func (s *Service) Check(ctx context.Context, o Order) (*Draft, error) {
 		return nil, fault.New(fault.Invalid, "bad-keyspace", "%.60q is not the name of a keyspace", o.Spec.Keyspace).
 			Do("use up to 48 letters, digits and underscores")
 	}
+	if err := s.checkLeak(ctx, o); err != nil {
+		return nil, err
+	}
+
 	d := &Draft{Order: o}
 	var err error
 	if d.target, err = s.targetOf(ctx, o.Spec); err != nil {

@@ -34,6 +34,7 @@ type Database interface {
 	Capabilities(ctx context.Context, cluster string) (database.Capabilities, error)
 	Check(ctx context.Context, cluster string, l database.Login) (warnings []string, err error)
 	Ensure(ctx context.Context, cluster string, l database.Login, actor string) error
+	OpenSessions(ctx context.Context, cluster string) database.OpenSessions
 }
 
 // Service serves the bundles of one controller.

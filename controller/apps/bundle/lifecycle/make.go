@@ -33,14 +33,24 @@ func (s *Service) Make(ctx context.Context, d *Draft) error {
 		return err
 	}
 	if begun.Role != d.login.Role {
-		return s.earlierAttempt(ctx, d.Name, begun.Number)
+		err = s.earlierAttempt(ctx, d.Name, begun.Number)
+	} else {
+		err = s.makeBegun(ctx, d, begun.Number)
 	}
+
+	if err != nil || !d.Leaked { // without a successor, the end of the older versions would be an outage that no plan has named
+		return err
+	}
+	return s.reportLeak(ctx, d, begun.Number)
+}
+
+func (s *Service) makeBegun(ctx context.Context, d *Draft, number uint32) error {
 	issued, err := s.Issuance.Issue(ctx, d.request)
 	if err == nil {
-		err = s.complete(ctx, d, begun.Number, issued)
+		err = s.complete(ctx, d, number, issued)
 	}
 	if err != nil {
-		s.abandon(ctx, d, begun.Number, issued, err)
+		s.abandon(ctx, d, number, issued, err)
 	}
 	return err
 }

@@ -81,7 +81,12 @@ func (s *Service) revokeCertificates(ctx context.Context, v bundle.Version) erro
 	if err != nil {
 		return err
 	}
-	if err := s.revokeRenewals(ctx, recorded); err != nil {
+
+	why := ledger.CessationOfOperation
+	if v.Leaked {
+		why = ledger.KeyCompromise
+	}
+	if err := s.revokeRenewals(ctx, recorded, why); err != nil {
 		return fmt.Errorf("revoke the renewals of %s: %w", recorded.Name, err)
 	}
 	sameKey, _, err := s.Ledger.List(ledger.OptionalBodies(ctx), ledger.Filter{Tenant: recorded.Tenant, Key: recorded.KeySHA256,
@@ -91,13 +96,13 @@ func (s *Service) revokeCertificates(ctx context.Context, v bundle.Version) erro
 	})
 	for _, c := range append(others, *recorded) {
 		if err == nil {
-			_, err = s.Issuance.Revoke(ctx, c.Name, ledger.CessationOfOperation, systemActor)
+			_, err = s.Issuance.Revoke(ctx, c.Name, why, systemActor)
 		}
 	}
 	return err
 }
 
-func (s *Service) revokeRenewals(ctx context.Context, recorded *ledger.Certificate) error {
+func (s *Service) revokeRenewals(ctx context.Context, recorded *ledger.Certificate, why ledger.Reason) error {
 	if recorded.Archived || !s.Store.InForce(holder.Schema) {
 		return nil
 	}
@@ -113,7 +118,7 @@ func (s *Service) revokeRenewals(ctx context.Context, recorded *ledger.Certifica
 	}
 
 	names = slices.DeleteFunc(names, func(name string) bool { return name == recorded.Name })
-	_, err = s.Issuance.RevokeAll(ctx, recorded.Tenant, names, ledger.CessationOfOperation, systemActor)
+	_, err = s.Issuance.RevokeAll(ctx, recorded.Tenant, names, why, systemActor)
 	return err
 }
 

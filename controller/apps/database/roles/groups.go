@@ -85,13 +85,16 @@ func People(groups []Group, members map[string][]string) (people []Role, skipped
 	return slices.SortedFunc(maps.Values(byName), func(a, b Role) int { return cmp.Compare(a.Name, b.Name) }), skipped
 }
 
+// FewLeavers is how many people can leave a group at once without raising a doubt about its directory.
+const FewLeavers = 2
+
 // Leavers returns the previous members of a group who are not members now. mass is set if the directory's answer may be a
-// mistake: the group has become empty, or more than two people and more than half of the group left at once.
+// mistake: the group has become empty, or more than FewLeavers people and more than half of the group left at once.
 func Leavers(previous, now []string) (left []string, mass bool) {
 	stays := map[string]bool{}
 	for _, user := range now {
 		stays[user] = true
 	}
 	left = slices.DeleteFunc(slices.Clone(previous), func(user string) bool { return stays[user] })
-	return left, len(left) > 0 && len(now) == 0 || len(left) > 2 && 2*len(left) > len(previous)
+	return left, len(left) > 0 && len(now) == 0 || len(left) > FewLeavers && 2*len(left) > len(previous)
 }

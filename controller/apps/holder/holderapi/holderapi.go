@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
@@ -46,11 +47,12 @@ type api struct {
 	ledger ledger.Ledger
 	issuer *issuance.Issuance
 	rules  *rules.Rulebooks
+	db     *database.Service
 }
 
 // Feature returns the routes, loops, conditions and metrics of holders. It must follow the features whose plans it adds to.
-func Feature(env feature.Env, l ledger.Ledger, issuer *issuance.Issuance, books *rules.Rulebooks) feature.Feature {
-	s := api{env, l, issuer, books}
+func Feature(env feature.Env, l ledger.Ledger, issuer *issuance.Issuance, books *rules.Rulebooks, db *database.Service) feature.Feature {
+	s := api{env, l, issuer, books, db}
 	return feature.Feature{
 		Permissions: permissions, Events: holder.Events, Routes: s.routes, Conditions: s.conditions,
 		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{holderCount}, Collect: s.collect}},
@@ -58,6 +60,9 @@ func Feature(env feature.Env, l ledger.Ledger, issuer *issuance.Issuance, books 
 			{Name: "revoke what compromised keys expose", AfterRestore: feature.Live, Leader: true, Every: time.Minute,
 				Rest: time.Second, Wake: []string{ledger.CompromiseSignal},
 				Run: func(ctx context.Context) error { return holder.RevokeExposed(ctx, env, issuer) }},
+			{Name: "end the bundles of revoked certificates", AfterRestore: feature.Live, Leader: true, Every: time.Minute,
+				Rest: time.Second, Wake: []string{ledger.WithdrawalSignal},
+				Run: func(ctx context.Context) error { return holder.EndWithdrawn(ctx, env) }},
 			{Name: "prune holders", AfterRestore: feature.Live, Leader: true, Every: time.Hour,
 				Run: func(ctx context.Context) error { return holder.Prune(ctx, env.Store, env.Log) }},
 		},

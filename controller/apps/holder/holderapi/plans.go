@@ -150,7 +150,7 @@ func (s api) describeRevocation(ctx context.Context, c *rest.Call) ([]string, er
 	if why == ledger.Superseded {
 		return s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool { return h.Certificate() == c.Name })
 	}
-	return s.describeExposure(ctx, c, keys[0], why)
+	return s.describeExposure(ctx, c, keys[0], why, holder.WithName(c.Name))
 }
 
 func (s api) describeBulkRevocation(ctx context.Context, c *rest.Call) ([]string, error) {
@@ -158,31 +158,66 @@ func (s api) describeBulkRevocation(ctx context.Context, c *rest.Call) ([]string
 	if err != nil {
 		return nil, err
 	}
-	if body.Issuer != "" {
-		return s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool { return h.Issuer == body.Issuer })
-	}
-
 	why, err := ledger.ParseReason(body.Reason)
 	if err != nil {
 		return nil, err
 	}
-	return s.describeExposure(ctx, c, body.KeySHA256, why)
+	if body.Issuer == "" {
+		return s.describeExposure(ctx, c, body.KeySHA256, why, holder.WithKey(c.Tenant, body.KeySHA256))
+	}
+
+	ended, err := s.endedBy(ctx, holder.WithIssuer(body.Issuer), why)
+	if err != nil {
+		return nil, err
+	}
+	stopped, err := s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool { return h.Issuer == body.Issuer })
+	return append(s.describeVersions(ctx, ended), stopped...), err
 }
 
-func (s api) describeExposure(ctx context.Context, c *rest.Call, key string, why ledger.Reason) ([]string, error) {
+// endedBy returns the versions of bundles that end if the selected certificates are revoked.
+func (s api) endedBy(ctx context.Context, revoked holder.Selection, why ledger.Reason) ([]holder.Version, error) {
+	if why == ledger.Superseded || !s.Store.InForce(state.Release13) {
+		return nil, nil
+	}
+	return revoked.Versions(ctx, s.Store)
+}
+
+func (s api) describeVersions(ctx context.Context, ended []holder.Version) (lines []string) {
+	sessions := s.db.SessionReader(ctx)
+	for i, v := range ended {
+		line := fmt.Sprintf("also revoked: the database login of version %d of the bundle %s", v.Number, resource.Last(v.Bundle))
+		if i < maxListed {
+			line += ", which has " + sessions(v.Cluster).Describe(v.Role)
+		}
+		lines = append(lines, line)
+	}
+	return shorten(lines)
+}
+
+func (s api) describeExposure(ctx context.Context, c *rest.Call, key string, why ledger.Reason, revoked holder.Selection) ([]string, error) {
 	e, err := holder.ExposureOf(ctx, s.Store, c.Tenant, key, s.Clock.Now())
 	if err != nil {
 		return nil, err
 	}
 
-	outcome := "also revoked"
-	if why != ledger.KeyCompromise || !s.Store.InForce(holder.Schema) {
-		outcome = "stays valid"
+	outcome := "stays valid"
+	if why == ledger.KeyCompromise && s.Store.InForce(holder.Schema) {
+		outcome, revoked = "also revoked", holder.WithKey(c.Tenant, key)
 	}
+	ended, err := s.endedBy(ctx, revoked, why)
+	if err != nil {
+		return nil, err
+	}
+	if len(ended) > 0 { // a version takes all its certificates with it
+		outcome = "also revoked"
+	}
+
 	var lines []string
 	for _, b := range e.Bundles {
-		lines = append(lines, fmt.Sprintf("%s: the database login of version %d of the bundle %s (`csm bundle revoke`)",
-			outcome, b.Number, resource.Last(b.Name)))
+		if len(ended) == 0 {
+			lines = append(lines, fmt.Sprintf("%s: the database login of version %d of the bundle %s (`csm bundle revoke`)",
+				outcome, b.Number, resource.Last(b.Name)))
+		}
 	}
 	for _, name := range e.Certificates {
 		if name != c.Name && (why == ledger.KeyCompromise || c.Operation == "revokeCertificate") {
@@ -194,7 +229,7 @@ func (s api) describeExposure(ctx context.Context, c *rest.Call, key string, why
 	stopped, err := s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool {
 		return slices.Contains(e.Certificates, h.Certificate())
 	})
-	return append(shorten(lines), stopped...), err
+	return slices.Concat(s.describeVersions(ctx, ended), shorten(lines), stopped), err
 }
 
 // warnOfChange uses warnings for the changes that csm sends without a plan. A dry run gets them too.
@@ -251,5 +286,5 @@ func (s api) forbids(ctx context.Context, b accessapi.ApplicationBody, h holder.
 
 	var app access.Application
 	app.Name, app.DNS, app.IPs, app.URIs = h.Application(), slices.Clone(b.DNS), slices.Clone(b.IPs), slices.Clone(b.URIs)
-	return app.Normalise() == nil && !app.Owns(certificate.OfCertificate(leaf), leaf.Subject.CommonName)
+	return app.Normalise() == nil && !app.MayRequest(certificate.OfCertificate(leaf), leaf.Subject.CommonName)
 }

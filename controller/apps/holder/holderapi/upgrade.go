@@ -16,8 +16,11 @@ import (
 // describeUpgrade names the access that finalizing ends, because of earlier revocations and removals of users.
 // A failed read does not prevent the upgrade.
 func (s api) describeUpgrade(ctx context.Context, _ *rest.Call) ([]string, error) {
-	if s.Store.InForce(holder.Schema) {
+	if s.Store.InForce(state.Release13) {
 		return nil, nil
+	}
+	if s.Store.InForce(holder.Schema) {
+		return s.describeWithdrawn(ctx), nil
 	}
 
 	exposed, exposureErr := holder.PendingExposure(ctx, s.Store, s.Clock.Now())
@@ -41,4 +44,18 @@ func (s api) describeUpgrade(ctx context.Context, _ *rest.Call) ([]string, error
 		lines = append(lines, "it is unknown which other certificates this revokes or stops renewing; see the controller's log")
 	}
 	return lines, nil
+}
+
+func (s api) describeWithdrawn(ctx context.Context) (lines []string) {
+	ended, err := holder.Withdrawn.Versions(ctx, s.Store)
+	if err != nil {
+		s.Logger.Warn("failed to find the bundles that the upgrade ends", "error", err)
+		return []string{"it is unknown which bundles this ends because of a revoked certificate; see the controller's log"}
+	}
+
+	for _, v := range ended {
+		lines = append(lines, fmt.Sprintf("revokes: version %d of the bundle %s of tenant %s, with its database login: its certificate is revoked",
+			v.Number, resource.Last(v.Bundle), events.TenantOf(v.Bundle)))
+	}
+	return shorten(lines)
 }

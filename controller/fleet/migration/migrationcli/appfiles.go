@@ -3,7 +3,6 @@ package migrationcli
 import (
 	"crypto/rand"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -26,8 +25,6 @@ const medusa = "medusa"
 
 // toolsOfJMX get a login to JMX by their names, because without one they fail, or even report an empty backup as done.
 var toolsOfJMX = []string{medusa, "reaper"}
-
-var notInID = regexp.MustCompile(`[^a-z0-9._-]+`)
 
 // appFiles are the bundles that `csm cluster secure` gives to applications. A failure is a warning: the passwords work without them,
 // and scripts that predate the files must go on.
@@ -72,14 +69,9 @@ func (f *appFiles) areDue(m api.Migration) bool {
 	return m.QuietSeconds > 0 || awaitsClient
 }
 
-// applicationID returns the ID that stands for a role. The name of a role may have any characters.
-func applicationID(role string) string {
-	return strings.Trim(notInID.ReplaceAllString(strings.ToLower(role), "-"), "._-")
-}
-
 // bundleID leaves APP-CLUSTER to `csm bundle create`.
 func (x *securing) bundleID(role string) string {
-	cluster, app := resource.Last(x.cluster), applicationID(role)
+	cluster, app := resource.Last(x.cluster), tlschange.ApplicationID(role)
 	if app == cluster {
 		app += "-app"
 	}
@@ -286,14 +278,14 @@ func (x *securing) giveFile(role string, stages []api.SecureStage) error {
 		return x.keepFile(role)
 	}
 
-	renews, err := x.register(applicationID(role))
+	renews, err := x.register(tlschange.ApplicationID(role))
 	if err != nil {
 		return err
 	}
 
 	hasJMXLogin := stateOf(stages, tlschange.JMXLogin) != ""
 	wantsJMX := slices.Contains(toolsOfJMX, role) && hasJMXLogin
-	body := api.NewBundleBody{ID: x.bundleID(role), Application: applicationID(role), Cluster: x.cluster, Roles: []string{role},
+	body := api.NewBundleBody{ID: x.bundleID(role), Application: tlschange.ApplicationID(role), Cluster: x.cluster, Roles: []string{role},
 		Jmx: wantsJMX || slices.Contains(x.files.jmxApps, role), AllowUnrevocable: stateOf(stages, "permissions") == "skipped"}
 	if stateOf(stages, "logins") == "skipped" {
 		body.Jmx = false
@@ -336,7 +328,7 @@ func (x *securing) keepFile(role string) error {
 		return nil
 	}
 
-	renews, err := x.register(applicationID(role))
+	renews, err := x.register(tlschange.ApplicationID(role))
 	if err == nil {
 		x.sayHowToRenew(role, renews)
 	}
@@ -375,7 +367,7 @@ func (x *securing) sayHowToRenew(role string, renews bool) {
 	if x.Target.CAPin != "" {
 		words = append(words, "--ca-pin", x.Target.CAPin)
 	}
-	words = append(words, "--exec", "systemctl try-restart "+applicationID(role))
+	words = append(words, "--exec", "systemctl try-restart "+tlschange.ApplicationID(role))
 
 	x.Say("  To keep it renewed, run this on its host, with the path of the file or its unpacked folder:")
 	x.Say("    %s", shell.Join(words...))

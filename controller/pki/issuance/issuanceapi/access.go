@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -17,7 +16,7 @@ import (
 )
 
 // A certificate's name shows only its tenant. A node's certificate also belongs to the node's cluster, and any other leaf
-// to the application that has all its names. The routes of certificates are therefore rest.Filtered, and decide here.
+// to the application that owns it. The routes of certificates are therefore rest.Filtered, and decide here.
 
 // visibility is the set of certificates that a Reach includes.
 type visibility struct {
@@ -47,17 +46,16 @@ func (v visibility) includes(c *ledger.Certificate) bool {
 	if c.Node != "" || len(v.applications) == 0 {
 		return c.Cluster != "" && v.reach.Covers(c.Cluster)
 	}
-	leaf, err := c.Parsed()
-	return err == nil && !leaf.IsCA && slices.ContainsFunc(v.applications, func(app *access.Application) bool {
-		return resource.Segment(app.Name, "tenants") == c.Tenant && app.Owns(certificate.OfCertificate(leaf),
-			leaf.Subject.CommonName)
-	})
+	return slices.ContainsFunc(v.applications, func(app *access.Application) bool { return app.OwnsIssued(c) })
 }
 
-// asOf leaves out the applications that were registered after a time. Their owners may see and revoke an older certificate
-// for their names, but its private key was made for another holder.
-func (v visibility) asOf(t time.Time) visibility {
-	v.applications = slices.DeleteFunc(slices.Clone(v.applications), func(app *access.Application) bool { return !app.ExistedAt(t) })
+// forKeyOf leaves out the applications that could not have requested a certificate. Their owners may see and revoke an older one, or
+// one with foreign names, but its private key was made for another holder.
+func (v visibility) forKeyOf(c *ledger.Certificate) visibility {
+	leaf, err := c.Parsed()
+	v.applications = slices.DeleteFunc(slices.Clone(v.applications), func(app *access.Application) bool {
+		return err != nil || !app.ExistedAt(c.CreateTime) || !app.MayRequest(certificate.OfCertificate(leaf), leaf.Subject.CommonName)
+	})
 	return v
 }
 
@@ -81,12 +79,24 @@ func (v visibility) scopes(tenant string) *ledger.Scopes {
 	return scopes
 }
 
-// listVisible returns one page of the certificates that match a filter and that the caller may list.
-func (s *api) listVisible(ctx context.Context, f ledger.Filter, page ledger.Page) ([]ledger.Certificate, string, error) {
+// listVisible returns one page of the certificates that match a filter and that the caller may list. If application is a
+// full name, it returns only those of that application.
+func (s *api) listVisible(ctx context.Context, f ledger.Filter, application string, page ledger.Page) ([]ledger.Certificate, string, error) {
 	v, err := s.visibility(ctx, "certificate:list")
 	if err != nil {
 		return nil, "", err
 	}
+
+	if application != "" { // the caller may list either all of its certificates, or none
+		only := rest.Reach{application}
+		if !v.reach.Covers(application) {
+			only = nil
+		}
+		if v, err = s.visibilityOf(ctx, only); err != nil {
+			return nil, "", err
+		}
+	}
+
 	f.Scopes = v.scopes(f.Tenant)
 	if len(v.applications) == 0 { // only their certificates are recognised by the body
 		ctx = ledger.OptionalBodies(ctx)
@@ -109,7 +119,7 @@ func (s *api) authorizeCertificate(ctx context.Context, permission, name string)
 		}
 		c, err := s.issued(ctx, name)
 		if err == nil && permission == "certificateKey:take" {
-			v = v.asOf(c.CreateTime)
+			v = v.forKeyOf(c)
 		}
 		if err == nil && v.includes(c) {
 			return nil
@@ -157,7 +167,7 @@ func (s *api) restrict(ctx context.Context, r *issuance.Request, own []*access.A
 	tenant := r.Tenant
 	if own == nil {
 		r.Permit = func(g issuance.Granted) error {
-			app, err := s.applications.Behind(ctx, tenant, g.Names, g.CommonName)
+			app, err := s.applications.Owning(ctx, tenant, g.Names, g.CommonName)
 			if app == nil || err != nil {
 				return err
 			}
@@ -168,7 +178,7 @@ func (s *api) restrict(ctx context.Context, r *issuance.Request, own []*access.A
 
 	r.OnlyCommonName = true
 	r.Permit = func(g issuance.Granted) error {
-		i := slices.IndexFunc(own, func(app *access.Application) bool { return app.Owns(g.Names, g.CommonName) })
+		i := slices.IndexFunc(own, func(app *access.Application) bool { return app.MayRequest(g.Names, g.CommonName) })
 		if i < 0 {
 			return foreignNames(own, g)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/partial"
@@ -35,6 +36,7 @@ type Certificate struct {
 	IPs             []string          `json:"ips,omitempty"`
 	URIs            []string          `json:"uris,omitempty"`
 	Issuer          string            `json:"issuer" doc:"name of the issuer"`
+	Application     string            `json:"application,omitempty" doc:"the application that owns it now"`
 	Cluster         string            `json:"cluster,omitempty"`
 	Node            string            `json:"node,omitempty"`
 	Store           string            `json:"store,omitempty"`
@@ -57,7 +59,7 @@ type Certificate struct {
 	Chain           string            `json:"chain,omitempty" doc:"PEM, leaf first, without the root; in the answer to :issue"`
 }
 
-func (s *api) certificateOf(c ledger.Certificate) Certificate {
+func (s *api) certificateOf(ctx context.Context, c ledger.Certificate) Certificate {
 	out := Certificate{Name: c.Name, UID: resource.Last(c.Name), ETag: rest.Etag(c.Revision), Revision: c.Revision,
 		CreateTime: c.CreateTime,
 		UpdateTime: c.CreateTime, State: string(c.State), Serial: c.Serial, Subject: c.Subject, DNS: c.Names.DNS, IPs: c.Names.IPStrings(),
@@ -71,11 +73,16 @@ func (s *api) certificateOf(c ledger.Certificate) Certificate {
 	if out.State == string(ledger.Active) && s.Clock.Now().After(c.NotAfter) {
 		out.State = string(ledger.Expired)
 	}
+
+	// A failed read must not lose a certificate that has just been issued. Permissions do not rely on this field.
+	if app, _ := s.applications.OfIssued(ctx, &c); app != nil {
+		out.Application = app.Name
+	}
 	return out
 }
 
-func (s *api) wholeCertificate(c *ledger.Certificate) Certificate {
-	out := s.certificateOf(*c)
+func (s *api) wholeCertificate(ctx context.Context, c *ledger.Certificate) Certificate {
+	out := s.certificateOf(ctx, *c)
 	if !c.Withheld {
 		out.PEM = string(certificate.EncodeDER(c.DER))
 	}
@@ -98,18 +105,20 @@ func (s *api) certificates() {
 		if err != nil {
 			return nil, err
 		}
-		return s.certificateOf(*c), nil
+		return s.certificateOf(ctx, *c), nil
 	})
 	list := func(ctx context.Context, l rest.List, f ledger.Filter) (*rest.PageOutput[Certificate], error) {
-		if err := s.certificateFilter(&f, l.Filter); err != nil {
+		var application string
+		if err := s.certificateFilter(&f, &application, l.Filter); err != nil {
 			return nil, err
 		}
 		if err := certificateOrder(&f, l.OrderBy); err != nil {
 			return nil, err
 		}
 		ctx = partial.AllowAcross(ctx, f.Tenant)
-		return rest.Paged(ctx, s.API, l, s.certificateOf, func(token string) ([]ledger.Certificate, string, error) {
-			return s.listVisible(ctx, f, ledger.Page{Size: l.Size(), Token: token})
+		view := func(c ledger.Certificate) Certificate { return s.certificateOf(ctx, c) }
+		return rest.Paged(ctx, s.API, l, view, func(token string) ([]ledger.Certificate, string, error) {
+			return s.listVisible(ctx, f, application, ledger.Page{Size: l.Size(), Token: token})
 		})
 	}
 	rest.Handle(s.API, s.Watchable(rest.Filtered(huma.Operation{OperationID: "listCertificates", Method: http.MethodGet,
@@ -180,7 +189,7 @@ func (s *api) oneCertificate(ctx context.Context, name string) (*rest.One[Certif
 	if err != nil {
 		return nil, err
 	}
-	out := s.wholeCertificate(c)
+	out := s.wholeCertificate(ctx, c)
 	if c.Tenant != "" && c.Template != "root" && c.Template != "issuer" {
 		if s.outlivesIssuer(ctx, c) {
 			out.RenewTime = c.NotBefore
@@ -204,10 +213,10 @@ func anyOf(tenant string) string {
 	return tenant
 }
 
-const certificateFields = "state, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, " +
+const certificateFields = "state, application, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, " +
 	"internal=false, notAfter, dns (or a bare word)"
 
-func (s *api) certificateFilter(f *ledger.Filter, filter string) error {
+func (s *api) certificateFilter(f *ledger.Filter, application *string, filter string) error {
 	return rest.ApplyFilter(filter, certificateFields, func(t rest.Term) (bool, error) {
 		if t.Field == "" {
 			f.NameContains = t.Value
@@ -243,6 +252,9 @@ func (s *api) certificateFilter(f *ledger.Filter, filter string) error {
 			return f.NoInternal, nil
 		case "sha256":
 			f.Text = t.Value
+			return true, nil
+		case "application":
+			*application = access.ApplicationName(cmp.Or(f.Tenant, resource.Segment(t.Value, "tenants")), resource.Last(t.Value))
 			return true, nil
 		}
 		into := map[string]*string{"cluster": &f.Cluster, "node": &f.Node, "store": &f.Store, "issuer": &f.Issuer,

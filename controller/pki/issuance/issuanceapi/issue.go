@@ -153,7 +153,7 @@ func (s *api) issue(ctx context.Context, req issuance.Request) (*IssuedCertifica
 			return nil, err
 		}
 	}
-	out := s.wholeCertificate(c)
+	out := s.wholeCertificate(ctx, c)
 	out.Chain = out.PEM + string(certificate.EncodeDER(issued.Chain[1:]...))
 	return &IssuedCertificate{Certificate: out, Changes: issued.Changes, Warnings: issued.Warnings}, nil
 }

@@ -19,9 +19,14 @@ func CreateOwnAPIKey(body api.NewAPIKey) Request[api.APIKey] {
 	return request[api.APIKey]("POST", target{path: "account/apiKeys"}, body, nil)
 }
 
+// DeleteOwnAPIKeyQuery holds the query parameters of DeleteOwnAPIKey.
+type DeleteOwnAPIKeyQuery struct {
+	Orphan bool `query:"orphan"`
+}
+
 // DeleteOwnAPIKey: Delete one of your API keys.
-func DeleteOwnAPIKey(name string) Request[Empty] {
-	return request[Empty]("DELETE", named(name, "", "account/apiKeys/{apiKey}"), nil, nil)
+func DeleteOwnAPIKey(name string, query DeleteOwnAPIKeyQuery) Request[Empty] {
+	return request[Empty]("DELETE", named(name, "", "account/apiKeys/{apiKey}"), nil, query)
 }
 
 // RemoveFactor: Remove one of your second factors.
@@ -144,9 +149,14 @@ func ListAPIKeys() Request[Page[api.APIKey]] {
 	return request[Page[api.APIKey]]("GET", target{path: "system/apiKeys"}, nil, nil)
 }
 
+// DeleteAPIKeyQuery holds the query parameters of DeleteAPIKey.
+type DeleteAPIKeyQuery struct {
+	Orphan bool `query:"orphan"`
+}
+
 // DeleteAPIKey: Delete an API key.
-func DeleteAPIKey(name string) Request[Empty] {
-	return request[Empty]("DELETE", named(name, "", "system/apiKeys/{apiKey}"), nil, nil)
+func DeleteAPIKey(name string, query DeleteAPIKeyQuery) Request[Empty] {
+	return request[Empty]("DELETE", named(name, "", "system/apiKeys/{apiKey}"), nil, query)
 }
 
 // ListArchiveSegments: List the archive's segments; filter by kind or tenant.
@@ -758,7 +768,7 @@ func CreateUser(body api.CreateUserRequest) Request[api.User] {
 	return request[api.User]("POST", target{path: "system/users"}, body, nil)
 }
 
-// DeleteUser: Delete a user.
+// DeleteUser: Delete a user, and end the person's other accounts.
 func DeleteUser(name string) Request[Empty] {
 	return request[Empty]("DELETE", named(name, "", "system/users/{user}"), nil, nil)
 }
@@ -983,7 +993,7 @@ func GetHolder(name string) Request[api.ApplicationHolder] {
 	return request[api.ApplicationHolder]("GET", named(name, "", "tenants/{tenant}/applications/{application}/holders/{holder}"), nil, nil)
 }
 
-// DeleteApplication: Delete an application; its certificates stay valid.
+// DeleteApplication: Delete an application, and end its bundles, certificates and database roles.
 func DeleteApplication(name string) Request[Empty] {
 	return request[Empty]("POST", named(name, ":delete", "tenants/{tenant}/applications/{application}"), nil, nil)
 }

@@ -24,7 +24,7 @@ func (m Methods) CreateOwnAPIKey(ctx context.Context, body NewAPIKey, opts ...op
 	return callJSON[APIKey](ctx, m, "POST", "/v1/account/apiKeys", body, opts)
 }
 
-// DeleteOwnAPIKey: Delete one of your API keys.
+// DeleteOwnAPIKey: Delete one of your API keys. For option.Query: orphan.
 func (m Methods) DeleteOwnAPIKey(ctx context.Context, apiKey string, opts ...option.Option) error {
 	return callEmpty(ctx, m, "DELETE", fillPath("/v1/account/apiKeys/%s", apiKey), nil, opts)
 }
@@ -149,7 +149,7 @@ func (m Methods) ListAPIKeys(ctx context.Context, opts ...option.Option) iter.Se
 	return callPages[APIKey](ctx, m, "GET", "/v1/system/apiKeys", nil, opts)
 }
 
-// DeleteAPIKey: Delete an API key.
+// DeleteAPIKey: Delete an API key. For option.Query: orphan.
 func (m Methods) DeleteAPIKey(ctx context.Context, apiKey string, opts ...option.Option) error {
 	return callEmpty(ctx, m, "DELETE", fillPath("/v1/system/apiKeys/%s", apiKey), nil, opts)
 }
@@ -729,7 +729,7 @@ func (m Methods) CreateUser(ctx context.Context, body CreateUserRequest, opts ..
 	return callJSON[User](ctx, m, "POST", "/v1/system/users", body, opts)
 }
 
-// DeleteUser: Delete a user.
+// DeleteUser: Delete a user, and end the person's other accounts.
 func (m Methods) DeleteUser(ctx context.Context, user string, opts ...option.Option) error {
 	return callEmpty(ctx, m, "DELETE", fillPath("/v1/system/users/%s", user), nil, opts)
 }
@@ -954,7 +954,7 @@ func (m Methods) GetHolder(ctx context.Context, tenant, application, holder stri
 	return callJSON[ApplicationHolder](ctx, m, "GET", fillPath("/v1/tenants/%s/applications/%s/holders/%s", tenant, application, holder), nil, opts)
 }
 
-// DeleteApplication: Delete an application; its certificates stay valid.
+// DeleteApplication: Delete an application, and end its bundles, certificates and database roles.
 func (m Methods) DeleteApplication(ctx context.Context, tenant, application string, opts ...option.Option) error {
 	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/applications/%s:delete", tenant, application), nil, opts)
 }

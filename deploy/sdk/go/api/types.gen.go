@@ -672,6 +672,7 @@ type BundleVersion struct {
 	ExpireTime   time.Time `json:"expireTime"` // when it ends or ended; while it is waiting, the deadline of its download
 	Identity     string    `json:"identity"`   // the SPIFFE ID in its certificate
 	LastUseTime  time.Time `json:"lastUseTime,omitzero"`
+	Leaked       bool      `json:"leaked,omitzero"` // its file was reported as leaked
 	Number       int64     `json:"number"`
 	Role         string    `json:"role,omitzero"` // its own login role
 	State        string    `json:"state"`         // waiting: not downloaded yet (known values: creating, waiting, active, ending, revoked, expired, failed)
@@ -719,8 +720,9 @@ type CapacityForecast struct {
 type Certificate struct {
 	Actor           string            `json:"actor"` // who asked for it
 	Algorithm       string            `json:"algorithm"`
-	Archived        bool              `json:"archived,omitzero"` // it has moved to the archive, and can no longer be revoked
-	Chain           string            `json:"chain,omitzero"`    // PEM, leaf first, without the root; in the answer to :issue
+	Application     string            `json:"application,omitzero"` // the application that owns it now
+	Archived        bool              `json:"archived,omitzero"`    // it has moved to the archive, and can no longer be revoked
+	Chain           string            `json:"chain,omitzero"`       // PEM, leaf first, without the root; in the answer to :issue
 	Cluster         string            `json:"cluster,omitzero"`
 	CreateTime      time.Time         `json:"createTime"`
 	DNS             []string          `json:"dns,omitzero"`
@@ -1987,9 +1989,10 @@ type IssueBody struct {
 type IssuedCertificate struct {
 	Actor           string            `json:"actor"` // who asked for it
 	Algorithm       string            `json:"algorithm"`
-	Archived        bool              `json:"archived,omitzero"` // it has moved to the archive, and can no longer be revoked
-	Chain           string            `json:"chain,omitzero"`    // PEM, leaf first, without the root; in the answer to :issue
-	Changes         []Change          `json:"changes,omitzero"`  // each difference between what the request asks for and what the certificate says
+	Application     string            `json:"application,omitzero"` // the application that owns it now
+	Archived        bool              `json:"archived,omitzero"`    // it has moved to the archive, and can no longer be revoked
+	Chain           string            `json:"chain,omitzero"`       // PEM, leaf first, without the root; in the answer to :issue
+	Changes         []Change          `json:"changes,omitzero"`     // each difference between what the request asks for and what the certificate says
 	Cluster         string            `json:"cluster,omitzero"`
 	CreateTime      time.Time         `json:"createTime"`
 	DNS             []string          `json:"dns,omitzero"`
@@ -3298,6 +3301,7 @@ type RenewBundleBody struct {
 	AllowUnrevocable *bool   `json:"allowUnrevocable,omitzero"` // accept a ring whose settings keep CSM from ending open sessions
 	CSR              *string `json:"csr,omitzero"`              // a certificate request without names, in PEM; the file then holds no key
 	Jmx              *bool   `json:"jmx,omitzero"`              // add a login to JMX, with full control of the nodes; needs bundle:grant. A renewal keeps it
+	Leaked           *bool   `json:"leaked,omitzero"`           // the older versions have leaked: they stop renewing, and their overlap starts now and defaults to 1h
 	Overlap          *string `json:"overlap,omitzero"`          // how long older versions work after this one is downloaded; default: 7d
 }
 
@@ -4089,6 +4093,12 @@ type ScheduleDrillRequest struct {
 	Token      *string `json:"token,omitzero"`  // HSM token that is lost, CONTROLLER.TOKEN
 }
 
+type Secret struct {
+	Command  string `json:"command"` // replaces it
+	Label    string `json:"label"`
+	Resource string `json:"resource"`
+}
+
 type SecureBody struct {
 	Add        []string `json:"add,omitzero"`        // stages that cost further restarts or cut off a user of JMX
 	ByRack     *bool    `json:"byRack,omitzero"`     // restart up to 16 nodes of a rack at once
@@ -4827,6 +4837,7 @@ type User struct {
 	RecoveryCodesLeft int64     `json:"recoveryCodesLeft,omitzero"` // not in lists
 	Revision          int64     `json:"revision"`
 	SamePerson        []string  `json:"samePerson,omitzero"`        // other accounts that count as this person in approvals; not in lists
+	Secrets           []Secret  `json:"secrets,omitzero"`           // what a disabled user has seen that still works; not in lists
 	Source            string    `json:"source"`                     // local, or the name of a directory or identity provider
 	State             string    `json:"state"`                      // (known values: active, locked, disabled)
 	Subject           string    `json:"subject"`                    // how role bindings name the user

@@ -1,0 +1,170 @@
+package offboard
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/access/person"
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/audit"
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/shell"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// The audit events that show who got a secret. The log has them also for what happened under an earlier release.
+const (
+	bundleDownloaded, bundleLinked = "bundle.download", "bundle.link"
+	// passwordsSent may repeat passwords that the ring already has. passwordsSet names only those that it has replaced.
+	passwordsSent, passwordsSet = "migration.roles", "database.set-logins"
+)
+
+// maxEvents bounds one search. Beyond it the answer would be a guess, so it is an error.
+const maxEvents = 20_000
+
+// SecretsSeen returns the bundles and database passwords that one of a person's accounts has got, and that still work.
+func (s Service) SecretsSeen(ctx context.Context, accounts []string) ([]person.Secret, error) {
+	bundles, err := s.bundlesSeen(ctx, accounts)
+	if err != nil {
+		return nil, fmt.Errorf("find the downloaded bundles: %w", err)
+	}
+	passwords, err := s.passwordsSeen(ctx, accounts)
+	if err != nil {
+		return bundles, fmt.Errorf("find the known passwords: %w", err)
+	}
+	return append(passwords, bundles...), nil
+}
+
+func isBy(accounts []string, e events.Event) bool {
+	return slices.Contains(accounts, person.SubjectOf(e.Actor)) || slices.Contains(accounts, e.OnBehalfOf)
+}
+
+// search returns the successful events that match any of the filters, newest first.
+func (s Service) search(ctx context.Context, filters ...events.Filter) (all []events.Event, _ error) {
+	for _, f := range filters {
+		f.Result = events.OK
+		for query := (audit.Query{Filter: f, Limit: 1000}); ; {
+			some, next, err := s.Audit.Search(ctx, query)
+			if err != nil {
+				return nil, err
+			}
+			if all = append(all, some...); len(all) > maxEvents {
+				return nil, fmt.Errorf("more than %d events of the type %s", maxEvents, f.Type)
+			}
+			if query.Token = next; next == "" {
+				break
+			}
+		}
+	}
+
+	slices.SortStableFunc(all, func(a, b events.Event) int { return cmp.Compare(b.Revision, a.Revision) })
+	return all, nil
+}
+
+func (s Service) bundlesSeen(ctx context.Context, accounts []string) (seen []person.Secret, _ error) {
+	open, err := state.Read(ctx, s.Store, bundle.ListOpen)
+	if err != nil || len(open) == 0 {
+		return nil, err
+	}
+
+	var filters []events.Filter
+	for _, account := range accounts {
+		actor := strings.TrimPrefix(account, "certificate:") // its actor is a SPIFFE ID that ends in this name
+		filters = append(filters, events.Filter{Actor: actor, Type: bundleDownloaded}, events.Filter{Actor: actor, Type: bundleLinked})
+	}
+	downloads, err := s.search(ctx, filters...)
+	if err != nil {
+		return nil, err
+	}
+
+	gotRole := map[string]bool{} // no two versions have the same role
+	for _, e := range downloads {
+		gotRole[e.Details["role"]] = gotRole[e.Details["role"]] || isBy(accounts, e)
+	}
+
+	for _, b := range open {
+		at := slices.IndexFunc(b.Versions, func(v bundle.Version) bool { return v.State.Works() && !v.Leaked && gotRole[v.Role] })
+		if at < 0 || b.Application == "" {
+			continue
+		}
+
+		id := resource.Last(b.Name)
+		seen = append(seen, person.Secret{Resource: b.Name, Label: "version " + strconv.Itoa(int(b.Versions[at].Number)) + " of the bundle " + id,
+			Command: "csm bundle renew " + id + " --leaked" + tenantFlag(b.Name)})
+	}
+	return seen, nil
+}
+
+func (s Service) passwordsSeen(ctx context.Context, accounts []string) (seen []person.Secret, _ error) {
+	connections, err := s.Database.Connections(ctx)
+	if err != nil || len(connections) == 0 {
+		return nil, err
+	}
+	changes, err := s.search(ctx, events.Filter{Type: passwordsSent}, events.Filter{Type: passwordsSet})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, c := range connections {
+		known := knownPasswords(c.Cluster, accounts, changes)
+		if len(known) == 0 {
+			continue
+		}
+
+		owned, err := s.Database.OwnedRoles(ctx, c.Cluster)
+		if err != nil {
+			return nil, err
+		}
+		known = slices.DeleteFunc(known, func(name string) bool {
+			canLogIn := func(r database.Role) bool { return r.Name == name && r.Live() && r.Login }
+			return !slices.Contains(c.Status.Superusers(), name) && !slices.ContainsFunc(owned, canLogIn)
+		})
+		if len(known) == 0 {
+			continue
+		}
+
+		id, command := resource.Last(c.Cluster), "csm db change-passwords -c "+resource.Last(c.Cluster)+tenantFlag(c.Cluster)
+		for _, role := range known {
+			command += " --role " + shell.Join(role)
+		}
+		seen = append(seen, person.Secret{Resource: c.Cluster, Label: "the passwords of " + firstFew(known) + " in " + id, Command: command})
+	}
+	return seen, nil
+}
+
+// knownPasswords returns the roles of a cluster whose present password one of the accounts has sent. changes are newest first.
+func knownPasswords(cluster string, accounts []string, changes []events.Event) []string {
+	known, replaced := map[string]bool{}, map[string]bool{}
+	for _, e := range changes {
+		if !strings.HasPrefix(e.Resource, cluster+"/") {
+			continue
+		}
+
+		roles := strings.Fields(e.Details["roles"])
+		for _, role := range roles {
+			if isBy(accounts, e) && !replaced[role] {
+				known[role] = true
+			}
+			replaced[role] = replaced[role] || e.Type == passwordsSet
+		}
+
+		if superuser := e.Details["superuser"]; superuser != "" && isBy(accounts, e) && !replaced[superuser] {
+			known[superuser] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(known))
+}
+
+func tenantFlag(name string) string {
+	if tenant := events.TenantOf(name); tenant != resource.DefaultTenant {
+		return " -T " + tenant
+	}
+	return ""
+}
