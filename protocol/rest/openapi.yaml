@@ -3128,6 +3128,9 @@ components:
         next:
           description: what its owner must do because the cluster has a new CA, and by when
           type: string
+        noAccess:
+          description: it can log in, but each of its roles is dropped or has no permission
+          type: boolean
         owner:
           examples:
             - user:alice
@@ -18435,27 +18438,6 @@ components:
       required:
         - reason
       type: object
-    Secret:
-      additionalProperties: false
-      properties:
-        command:
-          description: replaces it
-          examples:
-            - csm bundle renew orders-prod-eu --leaked
-          type: string
-        label:
-          examples:
-            - version 2 of the bundle orders-prod-eu
-          type: string
-        resource:
-          examples:
-            - tenants/default/bundles/orders-prod-eu
-          type: string
-      required:
-        - resource
-        - label
-        - command
-      type: object
     SecureBody:
       additionalProperties: false
       properties:
@@ -18802,6 +18784,27 @@ components:
       required:
         - inForce
         - nodes
+      type: object
+    SeenSecret:
+      additionalProperties: false
+      properties:
+        command:
+          description: replaces it
+          examples:
+            - csm bundle renew orders-prod-eu --leaked
+          type: string
+        label:
+          examples:
+            - version 2 of the bundle orders-prod-eu
+          type: string
+        resource:
+          examples:
+            - tenants/default/bundles/orders-prod-eu
+          type: string
+      required:
+        - resource
+        - label
+        - command
       type: object
     SelfRenewal:
       additionalProperties: false
@@ -21205,6 +21208,13 @@ components:
           description: failed logins in a row
           format: int64
           type: integer
+        groupRoles:
+          description: roles through groups, if the caller may list role bindings; not in lists
+          items:
+            $ref: '#/components/schemas/Binding'
+          type:
+            - array
+            - "null"
         groups:
           description: as the source last reported them; not in lists
           items:
@@ -21217,6 +21227,13 @@ components:
         lastLoginTime:
           format: date-time
           type: string
+        localGroups:
+          description: CSM's own groups that have the user as a member; not in lists
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         lockedUntil:
           format: date-time
           type: string
@@ -21245,7 +21262,7 @@ components:
         secrets:
           description: what a disabled user has seen that still works; not in lists
           items:
-            $ref: '#/components/schemas/Secret'
+            $ref: '#/components/schemas/SeenSecret'
           type:
             - array
             - "null"
@@ -33818,7 +33835,7 @@ paths:
       x-csm-permission: certificate:get
   /v1/tenants/{tenant}/certificates/{certificate}:revoke:
     post:
-      description: 'The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. The identity of an agent or administrator is closed by revoking that agent or administrator.'
+      description: 'The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. CSM closes the role of a bundle by itself, unless the reason is superseded. The identity of an agent or administrator is closed by revoking that agent or administrator.'
       operationId: revokeCertificate
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -34160,7 +34177,7 @@ paths:
       x-csm-permission: certificate:issue
   /v1/tenants/{tenant}/certificates:revoke:
     post:
-      description: 'The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. The identity of an agent or administrator is closed by revoking that agent or administrator.'
+      description: 'The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. CSM closes the role of a bundle by itself, unless the reason is superseded. The identity of an agent or administrator is closed by revoking that agent or administrator.'
       operationId: revokeCertificates
       parameters:
         - $ref: '#/components/parameters/tenant'

@@ -147,7 +147,7 @@ func TestKeysRenewAndAreForgottenOnlyAfterTheUpgrade(t *testing.T) {
 		if got, want := k.Renews, id == "late"; got != want {
 			t.Errorf("%s renews: got %t, want %t", id, got, want)
 		}
-		f.ok(f.DeleteAPIKey(f.ctx, id, admin))
+		f.ok(f.DeleteAPIKey(f.ctx, id, false, admin))
 		log.Upgrade(t)
 	}
 

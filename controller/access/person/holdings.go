@@ -89,8 +89,8 @@ func (all Holdings) Describe(ctx context.Context, q state.Querier, subject, uid 
 	return lines, nil
 }
 
-// A Secret is one that a person has seen, and that goes on working without her, because a program depends on it.
-type Secret struct {
+// A SeenSecret is a secret that a person has seen, and that goes on working without her, because a program depends on it.
+type SeenSecret struct {
 	Resource string `json:"resource" example:"tenants/default/bundles/orders-prod-eu"`
 	Label    string `json:"label" example:"version 2 of the bundle orders-prod-eu"`
 	Command  string `json:"command" example:"csm bundle renew orders-prod-eu --leaked" doc:"replaces it"`

@@ -141,7 +141,7 @@ func (kinds Kinds) ByMaker(ctx context.Context, q state.Querier, now time.Time) 
 
 // KeysSeen returns the working API keys of other users that one of a person's accounts has made while logged in. Those that she made
 // with a key of her own end with her.
-func KeysSeen(ctx context.Context, q state.Querier, accounts []string, now time.Time) ([]Secret, error) {
+func KeysSeen(ctx context.Context, q state.Querier, accounts []string, now time.Time) ([]SeenSecret, error) {
 	if inForce, err := state.InForce(ctx, q, state.Release13); !inForce {
 		return nil, err
 	}
@@ -150,10 +150,10 @@ func KeysSeen(ctx context.Context, q state.Querier, accounts []string, now time.
 		return nil, err
 	}
 
-	return state.Collect(ctx, q, func(row state.Scanner) (Secret, error) {
+	return state.Collect(ctx, q, func(row state.Scanner) (SeenSecret, error) {
 		var id, user string
 		err := row.Scan(&id, &user)
-		return Secret{Resource: "system/users/" + user, Label: "the API key " + id + " of " + user + ", whose program needs a new one first",
+		return SeenSecret{Resource: "system/users/" + user, Label: "the API key " + id + " of " + user + ", whose program needs a new one first",
 			Command: "csm user apikey delete " + id}, err
 	}, `WITH own (subject) AS (SELECT value FROM json_each(?1))
 		SELECT id, user FROM login_api_keys WHERE expire_time > ?2 AND 'user:' || user NOT IN own

@@ -16,7 +16,7 @@ func application(t *testing.T, id string, dns ...string) *rbac.Application {
 	return a
 }
 
-func TestAnApplicationOwnsOnlyCertificatesWithItsNames(t *testing.T) {
+func TestAnApplicationGetsOnlyItsNamesAndOwnsWhatIdentifiesIt(t *testing.T) {
 	a := application(t, "orders", "Orders.Example.com.", "*.orders.internal")
 	a.IPs, a.URIs = []string{"10.0.0.7"}, []string{"spiffe://example.com/orders"}
 	var index rbac.Index
@@ -25,7 +25,8 @@ func TestAnApplicationOwnsOnlyCertificatesWithItsNames(t *testing.T) {
 	for _, c := range []struct {
 		dns, ips, uris []string
 		cn             string
-		want           bool
+		// want is for MayRequest. What an application may request, it also owns.
+		want, ownsAnyway bool
 	}{
 		{dns: []string{"orders.example.com", "a.b.orders.internal"}, cn: "orders", want: true},
 		{ips: []string{"10.0.0.7"}, uris: []string{"spiffe://example.com/orders"}, cn: "ORDERS.example.com", want: true},
@@ -34,6 +35,9 @@ func TestAnApplicationOwnsOnlyCertificatesWithItsNames(t *testing.T) {
 		{cn: "10.0.0.7", want: true},
 		{dns: []string{"a.b.orders.internal"}, want: true},
 		{uris: []string{"spiffe://example.com/orders"}, want: true},
+		{dns: []string{"former.example.com"}, uris: []string{"spiffe://example.com/orders"}, ownsAnyway: true},
+		{dns: []string{"orders.example.com"}, uris: []string{"spiffe://example.com/shop"}},
+		{dns: []string{"billing.example.com"}, cn: "orders"},
 		{},
 		{dns: []string{"orders.example.com", "billing.example.com"}},
 		{dns: []string{"x.orders.example.com"}},
@@ -41,16 +45,21 @@ func TestAnApplicationOwnsOnlyCertificatesWithItsNames(t *testing.T) {
 		{dns: []string{"myorders.internal"}},
 		{ips: []string{"10.0.0.70"}},
 		{uris: []string{"spiffe://example.com/orders/admin"}},
-		{dns: []string{"orders.example.com"}, cn: "cassandra"},
-		{dns: []string{"orders.example.com"}, cn: "admin,OU=x.orders.internal"},
-		{dns: []string{"orders.example.com"}, cn: "*.orders.internal"},
+		{dns: []string{"orders.example.com"}, cn: "cassandra", ownsAnyway: true},
+		{dns: []string{"orders.example.com"}, cn: "admin,OU=x.orders.internal", ownsAnyway: true},
+		{dns: []string{"orders.example.com"}, cn: "*.orders.internal", ownsAnyway: true},
 	} {
 		names, err := certificate.ParseNames(c.dns, c.ips, c.uris)
-		if err != nil || a.Owns(names, c.cn) != c.want {
+		if err != nil || a.MayRequest(names, c.cn) != c.want {
 			t.Errorf("%+v: %v", c, err)
 		}
-		if got := index.Owning(names, c.cn) == a; got != c.want {
-			t.Errorf("%+v: the index finds it: got %t, want %t", c, got, c.want)
+
+		owns := c.want || c.ownsAnyway
+		if got := a.Owns(names, c.cn); got != owns {
+			t.Errorf("%+v: it owns it: got %t, want %t", c, got, owns)
+		}
+		if got := index.Owning(names, c.cn) == a; got != owns {
+			t.Errorf("%+v: the index finds it: got %t, want %t", c, got, owns)
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
@@ -35,8 +37,14 @@ func (d directory) Members(_ context.Context, group string) ([]string, error) {
 	return strings.Split(members, ""), nil
 }
 
+// HasLeft confirms what Members says, unless the directory lists the user under "doubted".
+func (d directory) HasLeft(_ context.Context, user, group string) (bool, error) {
+	return !strings.Contains(d[group]+d["doubted"], user), nil
+}
+
 func newFixture(t *testing.T) *fixture {
-	f := &fixture{Log: statetest.New(t, fleet.Module(), Module()), t: t, directory: directory{}}
+	f := &fixture{Log: statetest.New(t, fleet.Module(), Module(), person.Module(nil),
+		login.Module(login.Hooks{Holdings: person.Holdings{GroupHolding}})), t: t, directory: directory{}}
 	f.service = New(feature.Env{Store: f.Store, Log: f.Log, Clock: f.Clock}, Deps{Directories: map[string]Directory{"corp": f.directory}})
 	f.Must(t, &clusterv1.CreateCluster{Name: prod, Uid: "prod", Authority: "tenants/default/authorities/main", Anchors: [][]byte{{1}}})
 	f.Must(t, connect("csm"))

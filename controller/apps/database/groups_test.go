@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/access/login/username"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -44,7 +45,9 @@ func TestAccessFollowsTheDirectoryUnlessItsAnswerIsDoubtful(t *testing.T) {
 		"half leave":                   {directory{"analysts": "ab", "admins": "a"}, "a:rw b:r", ""},
 		"most leave":                   {directory{"analysts": "a", "admins": "a"}, unchanged, held},
 		"most are replaced":            {directory{"analysts": "axyz", "admins": "a"}, unchanged, held},
-		"a group is empty":             {directory{"analysts": "abcd", "admins": ""}, unchanged, held},
+		"the last member leaves":       {directory{"analysts": "abcd", "admins": ""}, "a:r b:r c:r d:r", ""},
+		"a lookup contradicts that":    {directory{"analysts": "abcd", "admins": "", "doubted": "a"}, unchanged, held},
+		"a large group is empty":       {directory{"analysts": "", "admins": "a"}, unchanged, held},
 		"the directory is down":        {directory{}, unchanged, failed},
 		"one group is missing":         {directory{"analysts": "abc"}, "a:rw b:r c:r", failed},
 		"a name that cannot be a role": {directory{"analysts": "abcd'", "admins": "a"}, unchanged, failed},
@@ -71,4 +74,34 @@ func TestASyncThatReadOlderGroupsGrantsNothing(t *testing.T) {
 	late.GroupsRevision = f.Must(t, &clusterv1.SetDatabaseRoles{Cluster: prod, Groups: encode(testGroups)}).Index
 	f.Must(t, &clusterv1.SetDatabaseRoles{Cluster: prod, Groups: []byte("[]")})
 	f.Expect(t, "groups-changed", late)
+}
+
+func TestADisabledPersonLosesHerRoleAndEnablingRevivesNothing(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.Must(t, &clusterv1.SetDatabaseRoles{Cluster: prod, Groups: encode(testGroups)})
+	sync := func(analysts, want string) {
+		t.Helper()
+		f.directory["analysts"], f.directory["admins"] = analysts, ""
+		f.check(f.service.SyncGroups(t.Context(), prod))
+		if got := f.access(); got != want {
+			t.Fatalf("with the members %q, access is %q, want %q", analysts, got, want)
+		}
+	}
+	id := func(name string) string { return username.ID("corp", name) }
+	for _, name := range []string{"a", "b", "c"} {
+		f.Must(t, &clusterv1.SyncUser{Uid: name, Id: id(name), Source: "corp", ExternalId: name, Username: name})
+	}
+	sync("ab", "a:r b:r")
+
+	f.Must(t, &clusterv1.EndPerson{Subject: "user:corp/a"})
+	f.Must(t, &clusterv1.EndPerson{Subject: "user:corp/c"})
+	sync("abc", "b:r")
+
+	f.Must(t, &clusterv1.ChangeUser{Id: id("a"), Action: clusterv1.ChangeUser_ACTION_ENABLE})
+	sync("abc", "b:r")
+
+	renamed := f.Must(t, &clusterv1.SyncUser{Uid: "b", Id: id("b"), Source: "corp", ExternalId: "b", Username: "b", DisplayName: "B"})
+	f.Must(t, &clusterv1.DisableLeaver{Id: id("b"), Revision: renamed.Index, Cause: "absence"})
+	sync("abc", "b:r")
 }

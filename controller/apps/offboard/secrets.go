@@ -30,7 +30,7 @@ const (
 const maxEvents = 20_000
 
 // SecretsSeen returns the bundles and database passwords that one of a person's accounts has got, and that still work.
-func (s Service) SecretsSeen(ctx context.Context, accounts []string) ([]person.Secret, error) {
+func (s Service) SecretsSeen(ctx context.Context, accounts []string) ([]person.SeenSecret, error) {
 	bundles, err := s.bundlesSeen(ctx, accounts)
 	if err != nil {
 		return nil, fmt.Errorf("find the downloaded bundles: %w", err)
@@ -68,7 +68,7 @@ func (s Service) search(ctx context.Context, filters ...events.Filter) (all []ev
 	return all, nil
 }
 
-func (s Service) bundlesSeen(ctx context.Context, accounts []string) (seen []person.Secret, _ error) {
+func (s Service) bundlesSeen(ctx context.Context, accounts []string) (seen []person.SeenSecret, _ error) {
 	open, err := state.Read(ctx, s.Store, bundle.ListOpen)
 	if err != nil || len(open) == 0 {
 		return nil, err
@@ -96,13 +96,13 @@ func (s Service) bundlesSeen(ctx context.Context, accounts []string) (seen []per
 		}
 
 		id := resource.Last(b.Name)
-		seen = append(seen, person.Secret{Resource: b.Name, Label: "version " + strconv.Itoa(int(b.Versions[at].Number)) + " of the bundle " + id,
+		seen = append(seen, person.SeenSecret{Resource: b.Name, Label: "version " + strconv.Itoa(int(b.Versions[at].Number)) + " of the bundle " + id,
 			Command: "csm bundle renew " + id + " --leaked" + tenantFlag(b.Name)})
 	}
 	return seen, nil
 }
 
-func (s Service) passwordsSeen(ctx context.Context, accounts []string) (seen []person.Secret, _ error) {
+func (s Service) passwordsSeen(ctx context.Context, accounts []string) (seen []person.SeenSecret, _ error) {
 	connections, err := s.Database.Connections(ctx)
 	if err != nil || len(connections) == 0 {
 		return nil, err
@@ -134,7 +134,7 @@ func (s Service) passwordsSeen(ctx context.Context, accounts []string) (seen []p
 		for _, role := range known {
 			command += " --role " + shell.Join(role)
 		}
-		seen = append(seen, person.Secret{Resource: c.Cluster, Label: "the passwords of " + firstFew(known) + " in " + id, Command: command})
+		seen = append(seen, person.SeenSecret{Resource: c.Cluster, Label: "the passwords of " + firstFew(known) + " in " + id, Command: command})
 	}
 	return seen, nil
 }

@@ -91,7 +91,7 @@ func grantNames(requested, allowed certificate.Names, fromCSR bool) (certificate
 	if !allowed.Contains(requested) {
 		return certificate.Names{}, fault.New(fault.Refused, "name-not-allowed",
 			"the request contains %.300s, which is not a name of this node or application",
-			allowed.Missing(requested)).Do("ask for no names, or set the node's names with `csm node`")
+			allowed.Missing(requested)).Do("take it out of the request, or add it with `csm app update` or `csm node set-names`")
 	}
 	return allowed, nil
 }

@@ -27,6 +27,7 @@ type Revocation struct {
 // RevocationNote explains the limits of revoking a certificate that Cassandra uses.
 const RevocationNote = "The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this " +
 	"certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. " +
+	"CSM closes the role of a bundle by itself, unless the reason is superseded. " +
 	"The identity of an agent or administrator is closed by revoking that agent or administrator."
 
 // Revoke revokes a certificate permanently. If it is already revoked, it keeps its time and gets the new reason if that

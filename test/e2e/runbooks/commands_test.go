@@ -36,10 +36,11 @@ func commands(t *testing.T) map[string][]string {
 }
 
 func TestEveryRunbookIsRehearsed(t *testing.T) {
-	rehearsed := []string{"long-absence"}            // by TestASystemThatWasOffFor400DaysComesBack
-	rehearsed = append(rehearsed, "vault-out")       // by TestTheRunbookOfVault
-	rehearsed = append(rehearsed, "ca-expired")      // by TestAnExpiredSystemCAAndRootComeBack
-	rehearsed = append(rehearsed, "system-key-lost") // by TestTheSystemCAMovesIntoAnHSMAndOutlivesItsLoss
+	rehearsed := []string{"long-absence"}                         // by TestASystemThatWasOffFor400DaysComesBack
+	rehearsed = append(rehearsed, "vault-out")                    // by TestTheRunbookOfVault
+	rehearsed = append(rehearsed, "ca-expired")                   // by TestAnExpiredSystemCAAndRootComeBack
+	rehearsed = append(rehearsed, "system-key-lost")              // by TestTheSystemCAMovesIntoAnHSMAndOutlivesItsLoss
+	rehearsed = append(rehearsed, "file-leaked", "person-leaves") // by TestAccessEndsWithAPersonAFileAndAnApplication
 	for _, b := range ofTheControlPlane {
 		rehearsed = append(rehearsed, b.name)
 	}

@@ -139,9 +139,9 @@ func (s *api) describeLeaving(ctx context.Context, c *rest.Call, p *plan.Plan) e
 }
 
 // secretsSeen has no error, because an archive that is out of reach must not keep a person from being disabled.
-func (s *api) secretsSeen(ctx context.Context, u login.User) []person.Secret {
+func (s *api) secretsSeen(ctx context.Context, u login.User) []person.SeenSecret {
 	var accounts []string
-	var secrets []person.Secret
+	var secrets []person.SeenSecret
 	err := s.Env.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		if accounts, err = person.Own(ctx, q, u.Subject()); err != nil {
 			return err
@@ -151,14 +151,14 @@ func (s *api) secretsSeen(ctx context.Context, u login.User) []person.Secret {
 	})
 
 	if err == nil && s.SecretsSeen != nil {
-		var more []person.Secret
+		var more []person.SeenSecret
 		more, err = s.SecretsSeen(ctx, accounts)
 		secrets = append(more, secrets...)
 	}
 
 	if err != nil {
 		s.Env.Logger.Warn("failed to find the secrets that a user has seen", "user", u.Subject(), "error", err)
-		secrets = append(secrets, person.Secret{Resource: u.Name(), Label: "perhaps more, which CSM cannot look up now",
+		secrets = append(secrets, person.SeenSecret{Resource: u.Name(), Label: "perhaps more, which CSM cannot look up now",
 			Command: "csm user get " + u.Name()})
 	}
 	return secrets

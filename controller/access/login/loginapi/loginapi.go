@@ -41,7 +41,7 @@ type Deps struct {
 	Holdings    person.Holdings
 	Credentials person.Kinds
 	// SecretsSeen returns the bundles and passwords that one of these subjects has got, and that still work. It may be nil.
-	SecretsSeen func(ctx context.Context, accounts []string) ([]person.Secret, error)
+	SecretsSeen func(ctx context.Context, accounts []string) ([]person.SeenSecret, error)
 }
 
 // Feature returns the routes, the authenticator, the loops and the metrics of logins.

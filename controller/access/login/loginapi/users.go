@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
 	"github.com/cassandra-security-manager/csm/controller/access/person"
+	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -45,7 +47,9 @@ type User struct {
 	EndedAccounts     []string `json:"endedAccounts,omitempty" doc:"those of samePerson that are disabled or revoked; not in lists"`
 	Credentials       []string `json:"credentials,omitempty" doc:"what the user made that works without the user; not in lists"`
 
-	Secrets []person.Secret `json:"secrets,omitempty" doc:"what a disabled user has seen that still works; not in lists"`
+	GroupRoles  []rbac.Binding      `json:"groupRoles,omitempty" doc:"roles through groups, if the caller may list role bindings; not in lists"`
+	LocalGroups []string            `json:"localGroups,omitempty" doc:"CSM's own groups that have the user as a member; not in lists"`
+	Secrets     []person.SeenSecret `json:"secrets,omitempty" doc:"what a disabled user has seen that still works; not in lists"`
 }
 
 // Factor is an authenticator app or a security key.
@@ -95,6 +99,9 @@ func (s *api) userDetails(ctx context.Context, id string) (*rest.One[User], erro
 	if out.SamePerson, out.EndedAccounts, out.Credentials, err = s.outliving(ctx, u); err != nil {
 		return nil, err
 	}
+	if out.LocalGroups, out.GroupRoles, err = s.groupsOf(ctx, u); err != nil {
+		return nil, err
+	}
 	if u.DisabledBy != "" {
 		out.Secrets = s.secretsSeen(ctx, u)
 	}
@@ -108,6 +115,29 @@ func (s *api) userDetails(ctx context.Context, id string) (*rest.One[User], erro
 		}
 	}
 	return &rest.One[User]{ETag: out.ETag, Body: out}, err
+}
+
+// groupsOf returns a user's local groups, and the roles that any group gives her. For a disabled user, enabling would bring them back.
+func (s *api) groupsOf(ctx context.Context, u login.User) (local []string, roles []rbac.Binding, _ error) {
+	who, err := state.Read(ctx, s.Env.Store, u.Principal)
+	if err != nil {
+		return nil, nil, err
+	}
+	rights, err := s.authorizer.RightsOf(ctx, who)
+	if err != nil {
+		return nil, nil, err
+	}
+	reach, err := rest.ReachOf(ctx, "roleBinding:list")
+	if err != nil {
+		return nil, nil, err
+	}
+
+	for _, b := range rights.Bindings {
+		if b.Subject != who.Subject && reach.Covers(b.Scope) {
+			roles = append(roles, b)
+		}
+	}
+	return without(slices.Clone(rights.Groups), who.Groups), roles, nil
 }
 
 const usersPath = "/v1/system/users"

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 const users = "system/users"
@@ -119,6 +120,10 @@ func userView(s *cli.Session, u api.User) ui.View {
 		u.Groups = append(u.Groups[:shown], fmt.Sprintf("and %d more (-o json lists all)", len(u.Groups)-shown))
 	}
 	p.Add("groups", "%s", strings.Join(u.Groups, "; "))
+	p.Add("local groups", "%s", strings.Join(u.LocalGroups, "; "))
+	for _, b := range u.GroupRoles {
+		p.Add("role", "%s on %s, through %s", resource.Last(b.Role), b.Scope, b.Subject)
+	}
 	p.Add("last login", "%s", agoOrNever(s, u.LastLoginTime))
 	p.Add("same person", "%s", strings.Join(u.SamePerson, "; "))
 	for _, credential := range u.Credentials {

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 )
@@ -54,17 +55,28 @@ func (*fakeRing) Capabilities(context.Context, string) (database.Capabilities, e
 
 func (*fakeRing) Check(context.Context, string, database.Login) ([]string, error) { return nil, nil }
 
+func (*fakeRing) OpenSessions(context.Context, string) database.OpenSessions {
+	return database.OpenSessions{}
+}
+
 func (r *fakeRing) Ensure(_ context.Context, _ string, l database.Login, _ string) error {
 	r.logins = append(r.logins, l)
 	return r.down
 }
 
-func newFixture(t *testing.T) *fixture {
+func newFixture(t *testing.T) *fixture { return startFixture(t, false) }
+
+// startFixture stays at release 1.2 if isEarlier is set.
+func startFixture(t *testing.T, isEarlier bool) *fixture {
 	f := &fixture{T: t, ring: &fakeRing{}}
-	f.world = resttest.New(t, func(_ *rest.Deps, s *server.Services) {
+	f.world = resttest.Start(t, resttest.Options{Unfinalized: isEarlier, Change: func(_ *rest.Deps, s *server.Services) {
 		f.service = &lifecycle.Service{Env: s.Env, Database: f.ring, Fleet: s.Fleet, Authorities: s.Authorities, Issuance: s.Issuance,
 			Keyring: s.Keyring, Ledger: s.Ledger}
-	})
+	}})
+	if isEarlier {
+		f.world.Log.UpgradeTo(t, state.Release12)
+	}
+
 	f.cluster = f.world.Cluster("prod")
 	f.post(f.world.Ada, tenant+"/clusters/prod/gateways", fields{"id": "main", "host": "cql.example"}, 201)
 	node := f.world.Join(f.cluster, "n1")

@@ -38,6 +38,7 @@ type Bundle struct {
 	ExpireTime  time.Time `json:"expireTime,omitzero"`
 	RenewTime   time.Time `json:"renewTime,omitzero"`
 	RenewalDue  bool      `json:"renewalDue" doc:"renewTime has passed, or the cluster has a new CA"`
+	NoAccess    bool      `json:"noAccess,omitempty" doc:"it can log in, but each of its roles is dropped or has no permission"`
 	LastUseTime time.Time `json:"lastUseTime,omitzero" doc:"when a session of any version was last seen; short sessions can be missed"`
 	Warnings    []string  `json:"warnings,omitempty"`
 	Next        string    `json:"next,omitempty" doc:"what its owner must do because the cluster has a new CA, and by when"`
@@ -185,6 +186,16 @@ func (w *viewer) view(ctx context.Context, b bundle.Bundle) (Bundle, error) {
 			return out, err
 		}
 	}
+	if current.State.Works() && !w.brief {
+		var err error
+		if out.NoAccess, err = w.hasNoAccess(ctx, b); err != nil {
+			return out, err
+		}
+	}
+	if out.NoAccess {
+		out.Warnings = append(out.Warnings, "its roles give it no access any more; grant them a keyspace with `csm db grant`, or revoke it")
+	}
+
 	for _, v := range b.Versions {
 		role, err := w.roleOf(ctx, b, v)
 		if err != nil {
@@ -195,6 +206,24 @@ func (w *viewer) view(ctx context.Context, b bundle.Bundle) (Bundle, error) {
 	}
 	out.LastUseTime = slices.MaxFunc(out.Versions, func(a, b BundleVersion) int { return a.LastUseTime.Compare(b.LastUseTime) }).LastUseTime
 	return out, nil
+}
+
+// hasNoAccess is false for a role that CSM has no record of, because only the ring knows its grants.
+func (w *viewer) hasNoAccess(ctx context.Context, b bundle.Bundle) (bool, error) {
+	for _, name := range b.Roles {
+		r, err := database.ReadRole(ctx, w.q, b.Cluster, name)
+		if fault.Is(err, fault.NotFound) {
+			return false, nil
+		} else if err != nil {
+			return false, fmt.Errorf("read the role %s: %w", name, err)
+		}
+
+		mayHaveMore := r.Declaration().FromSecuring // it keeps the keyspaces that it has created
+		if r.Live() && (len(r.Grants)+len(r.MemberOf) > 0 || mayHaveMore) {
+			return false, nil
+		}
+	}
+	return len(b.Roles) > 0, nil
 }
 
 // roleOf returns the zero Role if CSM has no record of it.

@@ -59,6 +59,9 @@ func get(a *cli.App) *cobra.Command {
 }
 
 func stateText(b api.Bundle) string {
+	if b.NoAccess {
+		return b.State + ", no access"
+	}
 	if b.RenewalDue {
 		return b.State + ", renewal due"
 	}

@@ -3,10 +3,13 @@
 package commands_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 )
 
 // withLeaver returns an administrator, and the certificate of a second one, bob, who also has a user.
@@ -86,4 +89,68 @@ func TestRevokingACertificateOnTheHostEndsItsUser(t *testing.T) {
 	certificate.prints(3, "whoami", "was revoked")
 	own.prints(7, "whoami")
 	ada.prints(0, "user get bob", "disabled")
+}
+
+func TestDeletingAUserEndsThePerson(t *testing.T) {
+	ada, certificate := withLeaver(t)
+
+	ada.prints(0, "user delete bob --dry-run", "ends: the same person's account certificate:bob")
+	ada.prints(0, "user delete bob --yes")
+	certificate.prints(3, "whoami", "was revoked")
+	ada.prints(4, "user get bob")
+}
+
+func TestDeletingAKeyEndsTheKeysMadeWithIt(t *testing.T) {
+	ada, _ := withLeaver(t)
+	first, firstID := ada.withKey("--user bob")
+	second, secondID := first.withKey("--user bob")
+	third, _ := second.withKey("--user bob")
+	fourth, _ := third.withKey("--user bob")
+	unrelated, _ := ada.withKey("--user bob")
+
+	ada.prints(0, "user apikey delete --orphan "+firstID)
+	second.prints(0, "whoami")
+
+	ada.prints(0, "user apikey delete "+secondID, "ends too (2)")
+	third.prints(7, "whoami")
+	fourth.prints(7, "whoami")
+	unrelated.prints(0, "whoami")
+}
+
+func TestAPersonsPageShowsHerGroupsAndTheKeysThatSheHasSeen(t *testing.T) {
+	ada, certificate := withLeaver(t)
+	ada.prints(0, "user group add ops bob")
+	ada.prints(0, "access grant operator group:ops")
+	certificate.prints(0, "user create ci --no-password")
+	_, key := certificate.withKey("--user ci")
+
+	ada.prints(0, "user disable bob --dry-run", "has seen: the API key "+key)
+	ada.prints(0, "user disable bob", "run `csm user apikey delete "+key)
+	ada.prints(0, "user get bob", "through group:ops", "has seen")
+}
+
+func TestTheDoctorListsPeopleWhomRelease12EndedByHalf(t *testing.T) {
+	t.Parallel()
+	ada := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
+	ada.w.Log.UpgradeTo(t, state.Release12)
+	for _, name := range []string{"bob", "eve", "sam"} {
+		ada.prints(0, "user create "+name+" --no-password")
+		ada.holding(name, "viewer", rest.SystemScope)
+	}
+	ada.prints(0, "user disable bob")
+	ada.must(access.New(ada.w.Log.Store, ada.w.Log).RevokeAdmin(t.Context(), "eve", "local", "left"))
+
+	ada.w.Log.Upgrade(t)
+	ada.prints(0, "user disable sam --only-this-account")
+	wantListed := func(want int) {
+		t.Helper()
+		if out := ada.run("doctor").out; strings.Count(out, "has ended, but the same person") != want {
+			t.Errorf("want %d people in: %s", want, out)
+		}
+	}
+	wantListed(2)
+
+	ada.prints(0, "user disable bob --only-this-account")
+	ada.prints(0, "user disable eve")
+	wantListed(0)
 }

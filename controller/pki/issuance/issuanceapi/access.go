@@ -3,6 +3,7 @@ package issuanceapi
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"slices"
 	"strings"
 
@@ -217,4 +218,24 @@ func checkUse(app *access.Application, g issuance.Granted, storeAs string) error
 		return refuse("Vault name", storeAs, resource.Last(app.Name))
 	}
 	return nil
+}
+
+// withRequestedNames adds a CSR's further names to those of an application, if they are all that application's too. It leaves a faulty
+// request to issuance, which explains it.
+func (s *api) withRequestedNames(ctx context.Context, tenant string, given certificate.Names, csr []byte) (certificate.Names, error) {
+	app, err := s.applications.Owning(ctx, tenant, given, "")
+	if app == nil {
+		return given, err
+	}
+	request, err := x509.ParseCertificateRequest(csr)
+	if err != nil {
+		return given, nil
+	}
+
+	more := given.Missing(certificate.OfCertificate(&x509.Certificate{DNSNames: request.DNSNames, IPAddresses: request.IPAddresses}))
+	if !app.MayRequest(more, "") {
+		return given, nil
+	}
+	given.DNS, given.IPs = slices.Concat(given.DNS, more.DNS), slices.Concat(given.IPs, more.IPs)
+	return given, nil
 }

@@ -183,6 +183,10 @@ func (s *api) restrictedRequest(ctx context.Context, tenant string, b IssueBody,
 		return issuance.Request{}, err
 	}
 	names.DNS = b.DNS // issuance checks them, because the template decides on wildcards
+	if names, err = s.withRequestedNames(ctx, tenant, names, der); err != nil {
+		return issuance.Request{}, err
+	}
+
 	validity, err := rest.Span("validity", b.Validity)
 	if err != nil {
 		return issuance.Request{}, err

@@ -633,7 +633,8 @@ type Bundle struct {
 	LastUseTime time.Time       `json:"lastUseTime,omitzero"` // when a session of any version was last seen; short sessions can be missed
 	Login       string          `json:"login"`                // (known values: certificate, password, none)
 	Name        string          `json:"name"`
-	Next        string          `json:"next,omitzero"` // what its owner must do because the cluster has a new CA, and by when
+	Next        string          `json:"next,omitzero"`     // what its owner must do because the cluster has a new CA, and by when
+	NoAccess    bool            `json:"noAccess,omitzero"` // it can log in, but each of its roles is dropped or has no permission
 	Owner       string          `json:"owner"`
 	RenewTime   time.Time       `json:"renewTime,omitzero"`
 	RenewalDue  bool            `json:"renewalDue"` // renewTime has passed, or the cluster has a new CA
@@ -4093,12 +4094,6 @@ type ScheduleDrillRequest struct {
 	Token      *string `json:"token,omitzero"`  // HSM token that is lost, CONTROLLER.TOKEN
 }
 
-type Secret struct {
-	Command  string `json:"command"` // replaces it
-	Label    string `json:"label"`
-	Resource string `json:"resource"`
-}
-
 type SecureBody struct {
 	Add        []string `json:"add,omitzero"`        // stages that cost further restarts or cut off a user of JMX
 	ByRack     *bool    `json:"byRack,omitzero"`     // restart up to 16 nodes of a rack at once
@@ -4174,6 +4169,12 @@ type SecuredSettings struct {
 	InForce     bool           `json:"inForce"`              // if false, a node must get them only through the passes of a migration
 	NeedsPasses bool           `json:"needsPasses,omitzero"` // no node is known to have the internode settings any more; one restart with them could split the ring
 	Nodes       []NodeSettings `json:"nodes"`
+}
+
+type SeenSecret struct {
+	Command  string `json:"command"` // replaces it
+	Label    string `json:"label"`
+	Resource string `json:"resource"`
 }
 
 type SelfRenewal struct {
@@ -4819,32 +4820,34 @@ type UsagePeriod struct {
 }
 
 type User struct {
-	CreateTime        time.Time `json:"createTime"`
-	Credentials       []string  `json:"credentials,omitzero"` // what the user made that works without the user; not in lists
-	DisabledBy        string    `json:"disabledBy,omitzero"`  // (known values: administrator, inactivity, directory, absence)
-	DisplayName       string    `json:"displayName,omitzero"`
-	Email             string    `json:"email,omitzero"`
-	EndedAccounts     []string  `json:"endedAccounts,omitzero"` // those of samePerson that are disabled or revoked; not in lists
-	ETag              string    `json:"etag"`
-	Factors           []Factor  `json:"factors,omitzero"` // not in lists
-	Failures          int64     `json:"failures"`         // failed logins in a row
-	Groups            []string  `json:"groups,omitzero"`  // as the source last reported them; not in lists
-	HasPassword       bool      `json:"hasPassword"`
-	LastLoginTime     time.Time `json:"lastLoginTime,omitzero"`
-	LockedUntil       time.Time `json:"lockedUntil,omitzero"`
-	MFA               bool      `json:"mfa"` // the user has a second factor in CSM
-	Name              string    `json:"name"`
-	RecoveryCodesLeft int64     `json:"recoveryCodesLeft,omitzero"` // not in lists
-	Revision          int64     `json:"revision"`
-	SamePerson        []string  `json:"samePerson,omitzero"`        // other accounts that count as this person in approvals; not in lists
-	Secrets           []Secret  `json:"secrets,omitzero"`           // what a disabled user has seen that still works; not in lists
-	Source            string    `json:"source"`                     // local, or the name of a directory or identity provider
-	State             string    `json:"state"`                      // (known values: active, locked, disabled)
-	Subject           string    `json:"subject"`                    // how role bindings name the user
-	TemporaryPassword bool      `json:"temporaryPassword,omitzero"` // the user must change the password first
-	UID               string    `json:"uid"`
-	UpdateTime        time.Time `json:"updateTime"`
-	Username          string    `json:"username"`
+	CreateTime        time.Time    `json:"createTime"`
+	Credentials       []string     `json:"credentials,omitzero"` // what the user made that works without the user; not in lists
+	DisabledBy        string       `json:"disabledBy,omitzero"`  // (known values: administrator, inactivity, directory, absence)
+	DisplayName       string       `json:"displayName,omitzero"`
+	Email             string       `json:"email,omitzero"`
+	EndedAccounts     []string     `json:"endedAccounts,omitzero"` // those of samePerson that are disabled or revoked; not in lists
+	ETag              string       `json:"etag"`
+	Factors           []Factor     `json:"factors,omitzero"`    // not in lists
+	Failures          int64        `json:"failures"`            // failed logins in a row
+	GroupRoles        []Binding    `json:"groupRoles,omitzero"` // roles through groups, if the caller may list role bindings; not in lists
+	Groups            []string     `json:"groups,omitzero"`     // as the source last reported them; not in lists
+	HasPassword       bool         `json:"hasPassword"`
+	LastLoginTime     time.Time    `json:"lastLoginTime,omitzero"`
+	LocalGroups       []string     `json:"localGroups,omitzero"` // CSM's own groups that have the user as a member; not in lists
+	LockedUntil       time.Time    `json:"lockedUntil,omitzero"`
+	MFA               bool         `json:"mfa"` // the user has a second factor in CSM
+	Name              string       `json:"name"`
+	RecoveryCodesLeft int64        `json:"recoveryCodesLeft,omitzero"` // not in lists
+	Revision          int64        `json:"revision"`
+	SamePerson        []string     `json:"samePerson,omitzero"`        // other accounts that count as this person in approvals; not in lists
+	Secrets           []SeenSecret `json:"secrets,omitzero"`           // what a disabled user has seen that still works; not in lists
+	Source            string       `json:"source"`                     // local, or the name of a directory or identity provider
+	State             string       `json:"state"`                      // (known values: active, locked, disabled)
+	Subject           string       `json:"subject"`                    // how role bindings name the user
+	TemporaryPassword bool         `json:"temporaryPassword,omitzero"` // the user must change the password first
+	UID               string       `json:"uid"`
+	UpdateTime        time.Time    `json:"updateTime"`
+	Username          string       `json:"username"`
 }
 
 type UserChange struct {

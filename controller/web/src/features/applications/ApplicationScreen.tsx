@@ -6,7 +6,7 @@ import { useScreenName, useTenant } from '@/app/location'
 import { NextForOwner } from '@/features/bundles/BundleActions'
 import { BundleTable } from '@/features/bundles/BundleTable'
 import { CreateBundle } from '@/features/bundles/CreateBundle'
-import { belongsTo, namesOf, titleOf } from '@/features/certificates/describe'
+import { namesOf, titleOf } from '@/features/certificates/describe'
 import { Revoke, RevokeAll } from '@/features/certificates/Revoke'
 import { useCan, useHolds } from '@/session/permissions'
 import { filterValue } from '@/text/format'
@@ -118,16 +118,14 @@ function Grants({ id, clusters }: { id: string; clusters: Schemas['ClusterAccess
 }
 
 function Certificates({ application }: { application: Application }) {
-  // Certificates from this page and from csm carry the application's URI, or else its ID.
-  const filter = `names=${filterValue(application.uris?.[0] ?? lastId(application.name))}`
+  const filter = `application=${filterValue(lastId(application.name))}`
   const found = useList(api.listCertificates, useTenant(), { query: { filter, pageSize: 25 } })
-  const own = found.data?.filter((certificate) => belongsTo(certificate, application))
   return (
     <Section title="Certificates">
       <ListTable
         label="Certificates"
         bulk={useHolds(useTenant())(api.revokeCertificate) && ((rows) => <RevokeAll certificates={rows} />)}
-        list={{ ...found, data: own }}
+        list={found}
         empty={
           <Empty icon={FileBadge} title="No certificate yet" hint="Request one, then download it for your driver." />
         }

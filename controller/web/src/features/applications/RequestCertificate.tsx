@@ -11,6 +11,7 @@ import { onlyRequests } from '@/text/pem'
 import { Action, optionalReasonField } from '@/ui/Action'
 import { announce } from '@/ui/Announcements'
 import type { Values } from '@/ui/Fields'
+import { namesToRequest } from './names'
 
 const keys = {
   'P-384': 'CSM makes a P-384 key',
@@ -29,14 +30,14 @@ export function RequestCertificate({ application, renews }: Props) {
   const id = lastId(application.name)
   const tenant = ancestor(application.name, 'tenants')
   const { authorities, usual, templates } = useChoices(application)
-  const hosts = renews?.dns ?? application.dns?.filter((name) => !name.startsWith('*.'))
+  const { hosts, ips } = namesToRequest(application, renews)
 
   const body = ({ authority = '', template, key, csr, dns, validity }: Values): BodyOf<'issueCertificate'> => ({
     authority,
     template,
     subject: id,
     dns: splitList(dns),
-    ips: (renews ?? application).ips,
+    ips,
     uris: application.uris,
     validity: validity || undefined,
     renews: renews?.name,

@@ -65,3 +65,8 @@ test('a search finds a cluster or an application', () => {
   expect(narrow(branches, 'pro')).toEqual([branches[0]])
   expect(narrow(branches, 'mail')).toEqual([{ cluster: 'prod', applications: ['mail'] }])
 })
+
+test('an authority that only has valid certificates is in use', () => {
+  const none = { clusters: [], applications: [], bundles: [] }
+  expect(branchesOf('corp', [{ kind: 'certificate', remedy: '' }], none)).toHaveLength(1)
+})

@@ -55,7 +55,11 @@ export function branchesOf(authority: string, uses: Use[], { clusters, applicati
 
   const connected = new Set(active.map(({ application }) => application))
   const others = applications.filter((one) => (one.authority ?? '') === authority && !connected.has(one.name))
-  return others.length > 0 ? [...sorted, { applications: distinct(others.map(({ name }) => name)) }] : sorted
+  const note = uses.some(({ kind }) => kind === 'certificate')
+    ? 'It has signed certificates that are still valid'
+    : undefined
+  if (others.length === 0 && !note) return sorted
+  return [...sorted, { applications: distinct(others.map(({ name }) => name)), note }]
 }
 
 function noteOf({ kind, remedy }: Use): string | undefined {

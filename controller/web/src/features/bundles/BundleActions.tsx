@@ -136,6 +136,35 @@ export function RenewBundle({ bundle }: { bundle: Bundle }) {
   )
 }
 
+/** The way to end a leaked file without an outage. */
+export function ReplaceLeaked({ bundle }: { bundle: Bundle }) {
+  const { permitted } = useRights(bundle, 'bundle:renew')
+  const id = lastId(bundle.name)
+  const description = 'How long the leaked file still works, from now'
+  return (
+    <Action
+      operation={{ ...api.renewBundle, permission: undefined }}
+      name={bundle.name}
+      label="Report a leak"
+      confirmLabel="Replace the file"
+      danger
+      hidden={!permitted || !isRenewable(bundle) || bundle.state !== 'active'}
+      title={`Replace the leaked file of ${id}`}
+      description="Then download the new file, deploy it, and revoke the old version. To end all access at once, use Revoke."
+      fields={[{ ...overlapField, description, initial: '1h' }, optionalReasonField]}
+      body={({ overlap }) => ({ overlap, leaked: true })}
+      command={({ overlap, reason }) => [
+        'bundle',
+        'renew',
+        id,
+        '--leaked',
+        ['--overlap', overlap],
+        ['--reason', reason],
+      ]}
+    />
+  )
+}
+
 /** Revokes one version, or else the whole bundle. */
 export function RevokeBundle({ bundle, version }: { bundle: Bundle; version?: number }) {
   const { permitted, holder } = useRights(bundle, 'bundle:revoke')

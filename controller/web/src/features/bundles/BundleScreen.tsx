@@ -12,7 +12,7 @@ import { Findings } from '@/ui/Notice'
 import { Note, Page, Section } from '@/ui/Page'
 import { Detail } from '@/ui/Prose'
 import { Time } from '@/ui/Time'
-import { DownloadBundle, NextForOwner, RenewBundle, RevokeBundle } from './BundleActions'
+import { DownloadBundle, NextForOwner, RenewBundle, ReplaceLeaked, RevokeBundle } from './BundleActions'
 import { BundleStatus, LastUse } from './BundleTable'
 import type { Bundle } from './bundle'
 import { purposeOf } from './bundle'
@@ -35,6 +35,7 @@ export default function BundleScreen() {
         bundle && (
           <>
             <RevokeBundle bundle={bundle} />
+            <ReplaceLeaked bundle={bundle} />
             <RenewBundle bundle={bundle} />
             <DownloadBundle bundle={bundle} />
           </>
@@ -85,9 +86,10 @@ function Versions({ bundle }: { bundle: Bundle }) {
               <Note>{role}</Note>
             </>
           ),
-          State: ({ state, detail }) => (
+          State: ({ state, detail, leaked }) => (
             <>
               <BundleStatus state={state} />
+              {leaked && <Note>Reported as leaked</Note>}
               <Detail text={detail} />
             </>
           ),

@@ -14,17 +14,16 @@ import { Chain } from './Chain'
 import { Custody } from './Custody'
 import { DownloadCertificate } from './DownloadCertificate'
 import { DriverSetup } from './DriverSetup'
-import { type Certificate, namesOf, titleOf, useApplicationOf } from './describe'
+import { type Certificate, namesOf, titleOf } from './describe'
 import { Revoke } from './Revoke'
 
 export default function CertificateScreen() {
   const name = useScreenName()
   const tenant = useTenant()
   const query = useRead(api.getCertificate, name)
-  const applicationOf = useApplicationOf(tenant)
   const certificate = query.data
-  const application = certificate && applicationOf(certificate)
-  const owner = certificate?.node || application?.name
+  const application = certificate?.application
+  const owner = certificate?.node || application
   return (
     <Page
       title={certificate ? titleOf(certificate) : 'Certificate'}

@@ -13,7 +13,7 @@ import { NameLink } from '@/ui/NameLink'
 import { Note, Page, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Expiry, Time } from '@/ui/Time'
-import { type Certificate, namesOf, titleOf, useApplicationOf } from './describe'
+import { type Certificate, namesOf, titleOf } from './describe'
 import { RevokeAll, RevokeSerial } from './Revoke'
 
 function filterOf({ state, cluster, authority, expires }: Filters): string {
@@ -80,7 +80,6 @@ function Issued({ tenant }: { tenant: string }) {
       },
     },
   )
-  const applicationOf = useApplicationOf(tenant)
   const empty =
     query || filter ? (
       <Empty
@@ -109,7 +108,7 @@ function Issued({ tenant }: { tenant: string }) {
           Name: (certificate) => <CertificateName certificate={certificate} />,
           State: ({ state }) => <Status state={state} />,
           Owner: (certificate) => {
-            const owner = certificate.node || applicationOf(certificate)?.name
+            const owner = certificate.node || certificate.application
             return owner ? <NameLink name={owner} /> : actorName(certificate.actor)
           },
           Issuer: ({ issuer }) => shortName(issuer),

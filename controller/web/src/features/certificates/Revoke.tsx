@@ -1,10 +1,9 @@
 import { Ban } from 'lucide-react'
 import { api } from '@/api'
-import { useTenant } from '@/app/location'
 import { Action, optionalReasonField } from '@/ui/Action'
 import { BulkAction } from '@/ui/BulkAction'
 import { useIssuers } from '@/ui/pick'
-import { type Certificate, titleOf, useApplicationOf } from './describe'
+import { type Certificate, titleOf } from './describe'
 
 // The reasons of RFC 5280, section 5.3.1, that fit a leaf.
 const causes = {
@@ -73,13 +72,12 @@ export function RevokeSerial({ tenant }: { tenant: string }) {
 }
 
 export function RevokeAll({ certificates }: { certificates: Certificate[] }) {
-  const applicationOf = useApplicationOf(useTenant())
   const targets = certificates
     .filter(({ state }) => state === 'active')
     .map((certificate) => ({
       name: certificate.name,
       title: titleOf(certificate),
-      guard: certificate.node || applicationOf(certificate)?.name,
+      guard: certificate.node || certificate.application,
     }))
   return (
     <BulkAction

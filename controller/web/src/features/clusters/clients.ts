@@ -1,5 +1,5 @@
 import { api, type Schemas, useList } from '@/api'
-import { titleOf, useApplicationOf } from '@/features/certificates/describe'
+import { titleOf } from '@/features/certificates/describe'
 import { useHolds } from '@/session/permissions'
 import { filterValue, groupBy } from '@/text/format'
 import { ancestor, lastId, naturalOrder } from '@/text/names'
@@ -51,7 +51,6 @@ export function useClientGroups(clients: Client[], authority: string) {
   const tenant = ancestor(authority, 'tenants')
   const holds = useHolds(tenant)
   const needed = clients.length > 0
-  const applicationOf = useApplicationOf(tenant)
   const query = { filter: `state=active AND authority=${filterValue(lastId(authority))}` }
   const certificates = useList(api.listCertificates, tenant, {
     query,
@@ -63,7 +62,7 @@ export function useClientGroups(clients: Client[], authority: string) {
 
   function ownerOf({ name, seen }: Client): string {
     const certificate = byId.get(name)
-    if (certificate) return lastId(applicationOf(certificate)?.name ?? '') || titleOf(certificate)
+    if (certificate) return lastId(certificate.application ?? '') || titleOf(certificate)
     const bundle = bundles.data?.find(({ versions }) => versions?.some(({ role }) => role === name))
     if (bundle) return lastId(bundle.application || bundle.name)
     return seen ? 'Unregistered clients' : 'Other clients'

@@ -27,7 +27,7 @@ export function KeysOfUser({ user }: { user: string }) {
               name={name}
               label="Revoke the key"
               title={`Revoke the key ${label}`}
-              description="It stops working at once."
+              description="It stops working at once, and so do the keys, links and join tokens that were made with it."
               small
               danger
               fields={[optionalReasonField]}

@@ -1,13 +1,16 @@
+import { Stack } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
 import { Link2 } from 'lucide-react'
 import { api, type Schemas, useRead } from '@/api'
 import { useScreenName } from '@/app/location'
-import { Bindings } from '@/features/roles/Bindings'
+import { Bindings, describeScope } from '@/features/roles/Bindings'
 import { splitLines } from '@/text/format'
-import { actorName, subjectOf, typedSubject } from '@/text/names'
+import { actorName, lastId, subjectOf, typedSubject } from '@/text/names'
 import { Action, optionalReasonField } from '@/ui/Action'
+import { CodeBlock } from '@/ui/CodeBlock'
 import { Facts } from '@/ui/Facts'
 import { Loaded } from '@/ui/Loaded'
+import { NameLink } from '@/ui/NameLink'
 import { Page, Section } from '@/ui/Page'
 import { useUsers } from '@/ui/pick'
 import { Status } from '@/ui/Status'
@@ -29,6 +32,7 @@ export default function PersonScreen() {
       <Loaded query={query}>
         {(user) => (
           <>
+            <SeenSecrets secrets={user.secrets ?? []} />
             <Section title="Login">
               <Facts
                 facts={{
@@ -37,7 +41,12 @@ export default function PersonScreen() {
                   'Last login': user.lastLoginTime ? <Time value={user.lastLoginTime} exact /> : 'Never',
                   'Locked until': user.lockedUntil && <Time value={user.lockedUntil} exact />,
                   'Second factors': user.factors?.map(({ label, kind }) => label || kind).join(', ') || 'None',
-                  Groups: user.groups?.join(', '),
+                  Groups: [...(user.localGroups ?? []).map(actorName), ...(user.groups ?? [])].join(', ') || undefined,
+                  'Roles through groups': user.groupRoles?.map(({ subject, role, scope }) => (
+                    <div key={`${subject} ${role} ${scope}`}>
+                      {describeScope(scope)}: {lastId(role)}, through {subject}
+                    </div>
+                  )),
                   'Disabled by': user.disabledBy,
                   'Same person': user.samePerson?.join(', '),
                   'Credentials made': user.credentials?.map((label) => <div key={label}>{label}</div>),
@@ -50,6 +59,22 @@ export default function PersonScreen() {
         )}
       </Loaded>
     </Page>
+  )
+}
+
+function SeenSecrets({ secrets }: { secrets: Schemas['SeenSecret'][] }) {
+  if (secrets.length === 0) return null
+  return (
+    <Section title="Secrets to replace" description="This person has seen these, and they still work.">
+      <Stack>
+        {secrets.map(({ resource, label, command }) => (
+          <div key={command}>
+            <NameLink name={resource}>{label}</NameLink>
+            <CodeBlock code={command} />
+          </div>
+        ))}
+      </Stack>
+    </Section>
   )
 }
 

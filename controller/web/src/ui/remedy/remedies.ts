@@ -69,15 +69,20 @@ export type Advice = Schemas['RemedyCommand'] | string
 
 const resourceId = /^[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?$/
 
+/** The word after the verb. A condition of a cluster names its bundle only there. */
+function bundleIn([, verb, id = '']: string[], scope: Scope) {
+  return scope === 'bundle' && verb === 'revoke' && resourceId.test(id) ? id : undefined
+}
+
 /** The resource that a command's arguments name. It reads whole words, so it never takes a part of an ID for another ID. */
-function targetOf(args: string, scope: Scope): { tenant?: string; cluster?: string; node?: string } {
+function targetOf(args: string, scope: Scope): { tenant?: string; cluster?: string; node?: string; bundle?: string } {
   const words = args.split(' ').map((word) => word.replace(/[.,:)]+$/, ''))
   const flag = (name: string) => words.find((word, i) => words[i - 1] === name && resourceId.test(word))
   const firstFlag = words.findIndex((word) => word.startsWith('-'))
   // A verb may come before the name.
   const path = words.slice(1, firstFlag < 0 ? 3 : Math.min(firstFlag, 3)).find((word) => word.includes('/')) ?? ''
   const parts = path.split('/')
-  const named = { tenant: flag('-T'), cluster: flag('-c') }
+  const named = { tenant: flag('-T'), cluster: flag('-c'), bundle: bundleIn(words, scope) }
   if (!parts.every((part) => resourceId.test(part))) return named
   if (parts[0] === 'tenants' && parts.length > 2) {
     const id = (collection: string) => lastId(ancestor(path, collection)) || undefined
@@ -103,7 +108,7 @@ export function remedyOf(advice: Advice, resource: string, currentTenant: string
       system: '',
       tenant,
       cluster,
-      bundle: ancestor(resource, 'bundles'),
+      bundle: ancestor(resource, 'bundles') || (target.bundle ? `${tenant}/bundles/${target.bundle}` : ''),
       domain: clusterId && `${tenant}/trustDomains/${clusterId}`,
       node: target.node ? `${cluster}/nodes/${target.node}` : ancestor(resource, 'nodes'),
       authority: resource.startsWith('tenants/') ? ancestor(resource, 'authorities') : '',
