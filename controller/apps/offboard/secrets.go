@@ -3,12 +3,15 @@ package offboard
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/audit"
@@ -29,17 +32,61 @@ const (
 // maxEvents bounds one search. Beyond it the answer would be a guess, so it is an error.
 const maxEvents = 20_000
 
-// SecretsSeen returns the bundles and database passwords that one of a person's accounts has got, and that still work.
+// SecretsSeen returns the database passwords, bundles and keys of applications that one of a person's accounts has got, and that still
+// work. After an error it returns those that it has found.
 func (s Service) SecretsSeen(ctx context.Context, accounts []string) ([]person.SeenSecret, error) {
-	bundles, err := s.bundlesSeen(ctx, accounts)
-	if err != nil {
-		return nil, fmt.Errorf("find the downloaded bundles: %w", err)
+	passwords, passwordsErr := s.passwordsSeen(ctx, accounts)
+	bundles, bundlesErr := s.bundlesSeen(ctx, accounts)
+	keys, keysErr := s.keysSeen(ctx, accounts)
+	return slices.Concat(passwords, bundles, keys), errors.Join(passwordsErr, bundlesErr, keysErr)
+}
+
+// requestedBy selects the newest valid certificate of each file that one of the accounts ?1 requested, at the time ?2.
+// The actor of a client certificate is a SPIFFE ID.
+const requestedBy = `SELECT 'tenants/' || tenant || '/certificates/' || lower(hex(sha256)) FROM (
+	SELECT c.tenant, c.sha256, max(c.seq) AS seq FROM certificates c LEFT JOIN lineages l USING (sha256)
+	WHERE c.not_after > ?2 AND c.state = 'active' AND c.node = '' AND c.tenant <> '' AND EXISTS (SELECT 1 FROM json_each(?1)
+		WHERE value = coalesce(l.requester, c.actor) OR coalesce(l.requester, c.actor) GLOB 'spiffe://*/admin/' || replace(value, 'certificate:', ''))
+	GROUP BY coalesce(l.origin, c.sha256)) ORDER BY seq DESC LIMIT ?3`
+
+// maxRequested bounds the certificates that one answer reads from the ledger.
+const maxRequested = 1000
+
+// keysSeen takes it that whoever requests a certificate has its key. Her copy could renew itself like the application's.
+func (s Service) keysSeen(ctx context.Context, accounts []string) (seen []person.SeenSecret, _ error) {
+	if !s.Store.InForce(state.Release13) { // until then, her files stop renewing
+		return nil, nil
 	}
-	passwords, err := s.passwordsSeen(ctx, accounts)
+	subjects, err := json.Marshal(accounts)
 	if err != nil {
-		return bundles, fmt.Errorf("find the known passwords: %w", err)
+		return nil, err
 	}
-	return append(passwords, bundles...), nil
+	names, err := state.Select(ctx, s.Store, state.Text, requestedBy, string(subjects), s.Clock.Now().UnixMilli(), maxRequested)
+	if err != nil {
+		return nil, fmt.Errorf("find the requested certificates: %w", err)
+	}
+
+	applications := access.NewApplications(s.Store)
+	for _, name := range names {
+		c, err := s.Ledger.Get(ctx, name)
+		if err != nil {
+			return seen, fmt.Errorf("read %s: %w", name, err)
+		}
+		app, err := applications.OfIssued(ctx, c)
+		if err != nil {
+			return seen, fmt.Errorf("find the application of %s: %w", name, err)
+		}
+
+		if id := resource.Last(name)[:16]; app != nil {
+			seen = append(seen, person.SeenSecret{Resource: name, Command: "csm certificate revoke " + id + " --why keyCompromise" + tenantFlag(name),
+				Label: "the key of a certificate of " + resource.Last(app.Name) + ", which needs a new one first"})
+		}
+	}
+
+	if len(names) == maxRequested {
+		return seen, fmt.Errorf("the person has requested more than %d valid certificates", maxRequested)
+	}
+	return seen, nil
 }
 
 func isBy(accounts []string, e events.Event) bool {
@@ -81,7 +128,7 @@ func (s Service) bundlesSeen(ctx context.Context, accounts []string) (seen []per
 	}
 	downloads, err := s.search(ctx, filters...)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("find the downloads of bundles: %w", err)
 	}
 
 	gotRole := map[string]bool{} // no two versions have the same role
@@ -109,7 +156,7 @@ func (s Service) passwordsSeen(ctx context.Context, accounts []string) (seen []p
 	}
 	changes, err := s.search(ctx, events.Filter{Type: passwordsSent}, events.Filter{Type: passwordsSet})
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("find the changes of passwords: %w", err)
 	}
 
 	for _, c := range connections {

@@ -40,7 +40,7 @@ type Deps struct {
 	// Holdings stop with a user, and Credentials do not.
 	Holdings    person.Holdings
 	Credentials person.Kinds
-	// SecretsSeen returns the bundles and passwords that one of these subjects has got, and that still work. It may be nil.
+	// SecretsSeen returns the passwords, bundles and keys that one of these subjects has got, and that still work. It may be nil.
 	SecretsSeen func(ctx context.Context, accounts []string) ([]person.SeenSecret, error)
 }
 

@@ -90,6 +90,10 @@ func (s *api) describeLeak(ctx context.Context, name, overlap string, p *plan.Pl
 	p.Version += " leaked"
 	sessions := s.bundles.Database.OpenSessions(ctx, b.Cluster)
 	for _, v := range b.Live() {
+		if v.Unrevocable != "" {
+			p.Add("version %d and its copies stop renewing now, but their access may not end: %s", v.Number, v.Unrevocable)
+			continue
+		}
 		p.Add("version %d and its copies stop renewing now, and end within %s; it has %s", v.Number, overlap, sessions.Describe(v.Role))
 	}
 	p.Add("deploy the new file before then; until the old ones have ended, the cluster is at risk")

@@ -147,7 +147,7 @@ func TestThePlanListsWhatOutlivesAUserAndANamesakeInheritsNothing(t *testing.T) 
 	program.prints(0, "acme key create web")
 	program.prints(0, "cluster join-command prod/n1 --ip 10.0.0.7")
 	_, other := program.withKey("--user ci")
-	bob.prints(0, "apikey delete "+first+" --yes")
+	bob.prints(0, "apikey delete --orphan "+first+" --yes")
 	_, own := bob.withKey("")
 	ada.prints(0, "access grant operator apikey:"+own)
 	for _, verb := range []string{"disable", "delete"} {

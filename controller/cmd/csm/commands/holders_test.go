@@ -144,13 +144,13 @@ func TestAKeyCompromiseEndsTheBundle(t *testing.T) {
 	revoke := "certificate revoke " + u.file("first.pem", unzip(t, u.path("b.zip"))["cert"])
 	u.refreshes(0, "~/b.zip --force", "true")
 
-	u.prints(0, revoke+" --dry-run", "stays valid: the database login", "csm bundle revoke")
+	u.prints(0, revoke+" --dry-run", "also revoked: the database login of version 1", "no open connection")
 	u.prints(0, revoke+" --why keyCompromise --yes")
 	u.w.RunLoop(revokeExposed)
 	u.omits("bundle get orders-prod -o json", `"active"`)
 }
 
-func TestRenewalsStopWithTheirRequester(t *testing.T) {
+func TestRenewalsOutlastTheirRequesterWhoseKeysAreListed(t *testing.T) {
 	t.Parallel()
 	u := withSelfRenewal(t)
 	dev := u.operatorWithKey("dev")
@@ -161,15 +161,16 @@ func TestRenewalsStopWithTheirRequester(t *testing.T) {
 		u.prints(0, "audit search --action certificate.issue -o json "+search, u.sumIn("laptop.pem"))
 	}
 
-	u.prints(0, "user disable dev --dry-run", "stops: the self-renewal", "laptop.pem")
+	u.prints(0, "user disable dev --dry-run", "has seen: the key of a certificate of orders", u.sumIn("laptop.pem")[:16], u.sumIn("unused.pem")[:16])
 	u.confirms("user disable dev")
-	u.refreshes(3, "~/laptop.pem", "true", "user:dev requested these files")
-	u.prints(0, "app holder list", "failing")
+	u.refreshes(0, "~/laptop.pem --force", "true")
+
+	unused := u.sumIn("unused.pem")[:16]
+	u.prints(0, "certificate revoke "+unused+" --why keyCompromise --yes")
+	u.omits("user get dev", unused)
 
 	u.confirms("user delete dev")
-	u.prints(0, "user create dev --no-password")
-	u.refreshes(3, "~/laptop.pem", "true", "disabled or deleted")
-	u.refreshes(3, "~/unused.pem", "true", "disabled or deleted")
+	u.refreshes(0, "~/laptop.pem --force", "true")
 }
 
 func TestAChangeNamesTheRenewalsThatItStops(t *testing.T) {

@@ -153,7 +153,7 @@ func (w *holderWalk) restoreBackup() {
 func (w *holderWalk) check(h *walkHost, hookWorks bool) {
 	l, before := h.lineage, w.pairIn(h.file).Leaf
 	valid := w.w.Log.Clock.Now().Before(before.NotAfter)
-	want := valid && l.revokedAs == "" && !l.lost && !w.left[l.requester]
+	want := valid && l.revokedAs == "" && !l.lost
 
 	r := w.run("app", "refresh", w.path(h.file), "--once", "--force", "--exec", strconv.FormatBool(hookWorks))
 	after := w.pairIn(h.file).Leaf

@@ -30,7 +30,7 @@ export default function BundleScreen() {
     <Page
       title={lastId(name)}
       parent={{ label: 'Bundles', name: `${tenant}/bundles` }}
-      status={bundle && <BundleStatus state={bundle.state} renewalDue={bundle.renewalDue} />}
+      status={bundle && <BundleStatus state={bundle.state} renewalDue={bundle.renewalDue} noAccess={bundle.noAccess} />}
       actions={
         bundle && (
           <>

@@ -13,7 +13,16 @@ import { RenewAll } from './BundleActions'
 import { purposeOf } from './bundle'
 
 /** The state of a bundle, or of one of its versions. */
-export function BundleStatus({ state, renewalDue }: { state: string; renewalDue?: boolean }) {
+export function BundleStatus({
+  state,
+  renewalDue,
+  noAccess,
+}: {
+  state: string
+  renewalDue?: boolean
+  noAccess?: boolean
+}) {
+  if (noAccess) return <Status tone="warn">No access</Status>
   if (renewalDue) return <Status tone="warn">Renewal due</Status>
   return <Status state={state} tone={state === 'ending' || state === 'creating' ? 'busy' : undefined} />
 }
@@ -43,7 +52,9 @@ export function BundleTable({ application }: { application?: string }) {
           </>
         ),
         Cluster: ({ cluster }) => lastId(cluster),
-        State: ({ state, renewalDue }) => <BundleStatus state={state} renewalDue={renewalDue} />,
+        State: ({ state, renewalDue, noAccess }) => (
+          <BundleStatus state={state} renewalDue={renewalDue} noAccess={noAccess} />
+        ),
         Owner: ({ owner }) => actorName(owner),
         Expires: ({ expireTime }) => <Time value={expireTime} />,
         'Last use': ({ lastUseTime }) => <LastUse value={lastUseTime} />,
