@@ -306,6 +306,13 @@ components:
       schema:
         maxLength: 64
         type: string
+    orphan:
+      description: keep the keys, login links and join tokens that were made with this key
+      explode: false
+      in: query
+      name: orphan
+      schema:
+        type: boolean
     pageSize:
       description: at most so many; 100 when 0
       explode: false
@@ -3313,6 +3320,9 @@ components:
         next:
           description: what its owner must do because the cluster has a new CA, and by when
           type: string
+        noAccess:
+          description: it can log in, but each of its roles is dropped or has no permission
+          type: boolean
         owner:
           examples:
             - user:alice
@@ -3461,6 +3471,9 @@ components:
         lastUseTime:
           format: date-time
           type: string
+        leaked:
+          description: its file was reported as leaked
+          type: boolean
         number:
           format: int32
           minimum: 0
@@ -3632,6 +3645,9 @@ components:
           description: who asked for it
           type: string
         algorithm:
+          type: string
+        application:
+          description: the application that owns it now
           type: string
         archived:
           description: it has moved to the archive, and can no longer be revoked
@@ -8374,6 +8390,9 @@ components:
           description: who asked for it
           type: string
         algorithm:
+          type: string
+        application:
+          description: the application that owns it now
           type: string
         archived:
           description: it has moved to the archive, and can no longer be revoked
@@ -15468,6 +15487,9 @@ components:
         jmx:
           description: add a login to JMX, with full control of the nodes; needs bundle:grant. A renewal keeps it
           type: boolean
+        leaked:
+          description: 'the older versions have leaked: they stop renewing, and their overlap starts now and defaults to 1h'
+          type: boolean
         overlap:
           description: 'how long older versions work after this one is downloaded; default: 7d'
           examples:
@@ -18969,6 +18991,27 @@ components:
         - inForce
         - nodes
       type: object
+    SeenSecret:
+      additionalProperties: false
+      properties:
+        command:
+          description: replaces it
+          examples:
+            - csm bundle renew orders-prod-eu --leaked
+          type: string
+        label:
+          examples:
+            - version 2 of the bundle orders-prod-eu
+          type: string
+        resource:
+          examples:
+            - tenants/default/bundles/orders-prod-eu
+          type: string
+      required:
+        - resource
+        - label
+        - command
+      type: object
     SelfRenewal:
       additionalProperties: false
       properties:
@@ -21393,6 +21436,13 @@ components:
           description: failed logins in a row
           format: int64
           type: integer
+        groupRoles:
+          description: roles through groups, if the caller may list role bindings; not in lists
+          items:
+            $ref: '#/components/schemas/Binding'
+          type:
+            - array
+            - "null"
         groups:
           description: as the source last reported them; not in lists
           items:
@@ -21405,6 +21455,13 @@ components:
         lastLoginTime:
           format: date-time
           type: string
+        localGroups:
+          description: CSM's own groups that have the user as a member; not in lists
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         lockedUntil:
           format: date-time
           type: string
@@ -21427,6 +21484,13 @@ components:
           description: other accounts that count as this person in approvals; not in lists
           items:
             type: string
+          type:
+            - array
+            - "null"
+        secrets:
+          description: what a disabled user has seen that still works; not in lists
+          items:
+            $ref: '#/components/schemas/SeenSecret'
           type:
             - array
             - "null"
@@ -22088,6 +22152,7 @@ paths:
         - $ref: '#/components/parameters/apiKey'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/orphan'
       responses:
         "204":
           description: No Content
@@ -23176,6 +23241,7 @@ paths:
         - $ref: '#/components/parameters/apiKey'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/orphan'
       responses:
         "204":
           description: No Content
@@ -28534,7 +28600,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: Delete a user
+      summary: Delete a user, and end the person's other accounts
       tags:
         - users
       x-csm-permission: user:delete
@@ -30664,6 +30730,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
@@ -30699,7 +30766,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: Delete an application; its certificates stay valid
+      summary: Delete an application, and end its bundles, certificates and database roles
       tags:
         - applications
       x-csm-permission: application:delete
@@ -33530,7 +33597,7 @@ paths:
   /v1/tenants/{tenant}/certificates:
     get:
       description: |-
-        Filter fields: state, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, internal=false, notAfter, dns (or a bare word). Order: createTime, createTime desc (default), notAfter, notAfter desc.
+        Filter fields: state, application, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, internal=false, notAfter, dns (or a bare word). Order: createTime, createTime desc (default), notAfter, notAfter desc.
 
         With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listCertificates
@@ -33996,7 +34063,7 @@ paths:
       x-csm-permission: certificate:get
   /v1/tenants/{tenant}/certificates/{certificate}:revoke:
     post:
-      description: 'The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. The identity of an agent or administrator is closed by revoking that agent or administrator.'
+      description: 'The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. CSM closes the role of a bundle by itself, unless the reason is superseded. The identity of an agent or administrator is closed by revoking that agent or administrator.'
       operationId: revokeCertificate
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -34338,7 +34405,7 @@ paths:
       x-csm-permission: certificate:issue
   /v1/tenants/{tenant}/certificates:revoke:
     post:
-      description: 'The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. The identity of an agent or administrator is closed by revoking that agent or administrator.'
+      description: 'The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. CSM closes the role of a bundle by itself, unless the reason is superseded. The identity of an agent or administrator is closed by revoking that agent or administrator.'
       operationId: revokeCertificates
       parameters:
         - $ref: '#/components/parameters/tenant'

@@ -4,11 +4,15 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
+	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -42,6 +46,10 @@ type User struct {
 	SamePerson        []string `json:"samePerson,omitempty" doc:"other accounts that count as this person in approvals; not in lists"`
 	EndedAccounts     []string `json:"endedAccounts,omitempty" doc:"those of samePerson that are disabled or revoked; not in lists"`
 	Credentials       []string `json:"credentials,omitempty" doc:"what the user made that works without the user; not in lists"`
+
+	GroupRoles  []rbac.Binding      `json:"groupRoles,omitempty" doc:"roles through groups, if the caller may list role bindings; not in lists"`
+	LocalGroups []string            `json:"localGroups,omitempty" doc:"CSM's own groups that have the user as a member; not in lists"`
+	Secrets     []person.SeenSecret `json:"secrets,omitempty" doc:"what a disabled user has seen that still works; not in lists"`
 }
 
 // Factor is an authenticator app or a security key.
@@ -91,6 +99,13 @@ func (s *api) userDetails(ctx context.Context, id string) (*rest.One[User], erro
 	if out.SamePerson, out.EndedAccounts, out.Credentials, err = s.outliving(ctx, u); err != nil {
 		return nil, err
 	}
+	if out.LocalGroups, out.GroupRoles, err = s.groupsOf(ctx, u); err != nil {
+		return nil, err
+	}
+	if u.DisabledBy != "" {
+		out.Secrets = s.secretsSeen(ctx, u)
+	}
+
 	factors, err := s.logins.Factors(ctx, id)
 	for _, f := range factors {
 		if f.Kind == login.Recovery {
@@ -100,6 +115,29 @@ func (s *api) userDetails(ctx context.Context, id string) (*rest.One[User], erro
 		}
 	}
 	return &rest.One[User]{ETag: out.ETag, Body: out}, err
+}
+
+// groupsOf returns a user's local groups, and the roles that any group gives her. For a disabled user, enabling would bring them back.
+func (s *api) groupsOf(ctx context.Context, u login.User) (local []string, roles []rbac.Binding, _ error) {
+	who, err := state.Read(ctx, s.Env.Store, u.Principal)
+	if err != nil {
+		return nil, nil, err
+	}
+	rights, err := s.authorizer.RightsOf(ctx, who)
+	if err != nil {
+		return nil, nil, err
+	}
+	reach, err := rest.ReachOf(ctx, "roleBinding:list")
+	if err != nil {
+		return nil, nil, err
+	}
+
+	for _, b := range rights.Bindings {
+		if b.Subject != who.Subject && reach.Covers(b.Scope) {
+			roles = append(roles, b)
+		}
+	}
+	return without(slices.Clone(rights.Groups), who.Groups), roles, nil
 }
 
 const usersPath = "/v1/system/users"
@@ -162,8 +200,11 @@ func (s *api) userActions() {
 				return s.userDetails(ctx, in.User)
 			})
 	}
-	rest.Handle(s.API, op(http.MethodDelete, usersPath+"/{user}", "deleteUser", "Delete a user"), "user:delete",
+	rest.Handle(s.API, op(http.MethodDelete, usersPath+"/{user}", "deleteUser", "Delete a user, and end the person's other accounts"), "user:delete",
 		func(ctx context.Context, in *input) (*struct{}, error) {
+			if s.Env.Store.InForce(state.Release13) {
+				return nil, s.endPerson(ctx, in.User, s.logins.DeletePerson)
+			}
 			return nil, s.changeUser(ctx, in.User, clusterv1.ChangeUser_ACTION_DELETE)
 		})
 	s.Dangerous(rest.Danger{Verb: "reset MFA of",

@@ -38,6 +38,7 @@ type Bundle struct {
 	ExpireTime  time.Time `json:"expireTime,omitzero"`
 	RenewTime   time.Time `json:"renewTime,omitzero"`
 	RenewalDue  bool      `json:"renewalDue" doc:"renewTime has passed, or the cluster has a new CA"`
+	NoAccess    bool      `json:"noAccess,omitempty" doc:"it can log in, but each of its roles is dropped or has no permission"`
 	LastUseTime time.Time `json:"lastUseTime,omitzero" doc:"when a session of any version was last seen; short sessions can be missed"`
 	Warnings    []string  `json:"warnings,omitempty"`
 	Next        string    `json:"next,omitempty" doc:"what its owner must do because the cluster has a new CA, and by when"`
@@ -57,6 +58,7 @@ type BundleVersion struct {
 	Identity     string    `json:"identity" doc:"the SPIFFE ID in its certificate"`
 	Certificate  string    `json:"certificate,omitempty"`
 	ClientKey    bool      `json:"clientKey,omitempty" doc:"the requester made the private key, and the file does not hold it"`
+	Leaked       bool      `json:"leaked,omitempty" doc:"its file was reported as leaked"`
 	CreateTime   time.Time `json:"createTime"`
 	DownloadTime time.Time `json:"downloadTime,omitzero"`
 	ExpireTime   time.Time `json:"expireTime" doc:"when it ends or ended; while it is waiting, the deadline of its download"`
@@ -184,6 +186,16 @@ func (w *viewer) view(ctx context.Context, b bundle.Bundle) (Bundle, error) {
 			return out, err
 		}
 	}
+	if current.State.Works() && !w.brief {
+		var err error
+		if out.NoAccess, err = w.hasNoAccess(ctx, b); err != nil {
+			return out, err
+		}
+	}
+	if out.NoAccess {
+		out.Warnings = append(out.Warnings, "its roles give it no access any more; grant them a keyspace with `csm db grant`, or revoke it")
+	}
+
 	for _, v := range b.Versions {
 		role, err := w.roleOf(ctx, b, v)
 		if err != nil {
@@ -194,6 +206,24 @@ func (w *viewer) view(ctx context.Context, b bundle.Bundle) (Bundle, error) {
 	}
 	out.LastUseTime = slices.MaxFunc(out.Versions, func(a, b BundleVersion) int { return a.LastUseTime.Compare(b.LastUseTime) }).LastUseTime
 	return out, nil
+}
+
+// hasNoAccess is false for a role that CSM has no record of, because only the ring knows its grants.
+func (w *viewer) hasNoAccess(ctx context.Context, b bundle.Bundle) (bool, error) {
+	for _, name := range b.Roles {
+		r, err := database.ReadRole(ctx, w.q, b.Cluster, name)
+		if fault.Is(err, fault.NotFound) {
+			return false, nil
+		} else if err != nil {
+			return false, fmt.Errorf("read the role %s: %w", name, err)
+		}
+
+		mayHaveMore := r.Declaration().FromSecuring // it keeps the keyspaces that it has created
+		if r.Live() && (len(r.Grants)+len(r.MemberOf) > 0 || mayHaveMore) {
+			return false, nil
+		}
+	}
+	return len(b.Roles) > 0, nil
 }
 
 // roleOf returns the zero Role if CSM has no record of it.
@@ -211,7 +241,7 @@ func (w *viewer) roleOf(ctx context.Context, b bundle.Bundle, v bundle.Version) 
 func viewOfVersion(v bundle.Version, role database.Role) BundleVersion {
 	out := BundleVersion{Number: v.Number, State: string(v.State), Identity: v.Identity, Certificate: v.Certificate, ClientKey: v.ClientKey,
 		CreateTime: v.CreateTime, DownloadTime: v.DownloadTime, ExpireTime: v.EndTime, LastUseTime: role.LastUseTime, Detail: role.Problem,
-		login: v.Login}
+		Leaked: v.Leaked, login: v.Login}
 	if v.Login != database.LoginNone {
 		out.Role = v.Role
 	}

@@ -59,6 +59,9 @@ func get(a *cli.App) *cobra.Command {
 }
 
 func stateText(b api.Bundle) string {
+	if b.NoAccess {
+		return b.State + ", no access"
+	}
 	if b.RenewalDue {
 		return b.State + ", renewal due"
 	}
@@ -95,6 +98,9 @@ func bundleView(s *cli.Session, b api.Bundle) ui.View {
 func describeVersion(s *cli.Session, v api.BundleVersion) string {
 	when := map[string]string{"creating": "until", "waiting": "for its download until", "active": "until", "ending": "since"}
 	lines := []string{fmt.Sprintf("%s %s %s", v.State, cli.Pick(when[v.State], "at"), s.At(v.ExpireTime))}
+	if v.Leaked {
+		lines[0] = "leaked; " + lines[0]
+	}
 	if v.Role != "" {
 		lines = append(lines, fmt.Sprintf("role %s, last use: %s", v.Role, lastUse(s, v.LastUseTime)))
 	}

@@ -153,7 +153,7 @@ func (s *api) issue(ctx context.Context, req issuance.Request) (*IssuedCertifica
 			return nil, err
 		}
 	}
-	out := s.wholeCertificate(c)
+	out := s.wholeCertificate(ctx, c)
 	out.Chain = out.PEM + string(certificate.EncodeDER(issued.Chain[1:]...))
 	return &IssuedCertificate{Certificate: out, Changes: issued.Changes, Warnings: issued.Warnings}, nil
 }
@@ -183,6 +183,10 @@ func (s *api) restrictedRequest(ctx context.Context, tenant string, b IssueBody,
 		return issuance.Request{}, err
 	}
 	names.DNS = b.DNS // issuance checks them, because the template decides on wildcards
+	if names, err = s.withRequestedNames(ctx, tenant, names, der); err != nil {
+		return issuance.Request{}, err
+	}
+
 	validity, err := rest.Span("validity", b.Validity)
 	if err != nil {
 		return issuance.Request{}, err

@@ -671,7 +671,8 @@ type Bundle struct {
 	LastUseTime time.Time       `json:"lastUseTime,omitzero"` // when a session of any version was last seen; short sessions can be missed
 	Login       string          `json:"login"`                // (known values: certificate, password, none)
 	Name        string          `json:"name"`
-	Next        string          `json:"next,omitzero"` // what its owner must do because the cluster has a new CA, and by when
+	Next        string          `json:"next,omitzero"`     // what its owner must do because the cluster has a new CA, and by when
+	NoAccess    bool            `json:"noAccess,omitzero"` // it can log in, but each of its roles is dropped or has no permission
 	Owner       string          `json:"owner"`
 	RenewTime   time.Time       `json:"renewTime,omitzero"`
 	RenewalDue  bool            `json:"renewalDue"` // renewTime has passed, or the cluster has a new CA
@@ -710,6 +711,7 @@ type BundleVersion struct {
 	ExpireTime   time.Time `json:"expireTime"` // when it ends or ended; while it is waiting, the deadline of its download
 	Identity     string    `json:"identity"`   // the SPIFFE ID in its certificate
 	LastUseTime  time.Time `json:"lastUseTime,omitzero"`
+	Leaked       bool      `json:"leaked,omitzero"` // its file was reported as leaked
 	Number       int64     `json:"number"`
 	Role         string    `json:"role,omitzero"` // its own login role
 	State        string    `json:"state"`         // waiting: not downloaded yet (known values: creating, waiting, active, ending, revoked, expired, failed)
@@ -757,8 +759,9 @@ type CapacityForecast struct {
 type Certificate struct {
 	Actor           string            `json:"actor"` // who asked for it
 	Algorithm       string            `json:"algorithm"`
-	Archived        bool              `json:"archived,omitzero"` // it has moved to the archive, and can no longer be revoked
-	Chain           string            `json:"chain,omitzero"`    // PEM, leaf first, without the root; in the answer to :issue
+	Application     string            `json:"application,omitzero"` // the application that owns it now
+	Archived        bool              `json:"archived,omitzero"`    // it has moved to the archive, and can no longer be revoked
+	Chain           string            `json:"chain,omitzero"`       // PEM, leaf first, without the root; in the answer to :issue
 	Cluster         string            `json:"cluster,omitzero"`
 	CreateTime      time.Time         `json:"createTime"`
 	DNS             []string          `json:"dns,omitzero"`
@@ -2025,9 +2028,10 @@ type IssueBody struct {
 type IssuedCertificate struct {
 	Actor           string            `json:"actor"` // who asked for it
 	Algorithm       string            `json:"algorithm"`
-	Archived        bool              `json:"archived,omitzero"` // it has moved to the archive, and can no longer be revoked
-	Chain           string            `json:"chain,omitzero"`    // PEM, leaf first, without the root; in the answer to :issue
-	Changes         []Change          `json:"changes,omitzero"`  // each difference between what the request asks for and what the certificate says
+	Application     string            `json:"application,omitzero"` // the application that owns it now
+	Archived        bool              `json:"archived,omitzero"`    // it has moved to the archive, and can no longer be revoked
+	Chain           string            `json:"chain,omitzero"`       // PEM, leaf first, without the root; in the answer to :issue
+	Changes         []Change          `json:"changes,omitzero"`     // each difference between what the request asks for and what the certificate says
 	Cluster         string            `json:"cluster,omitzero"`
 	CreateTime      time.Time         `json:"createTime"`
 	DNS             []string          `json:"dns,omitzero"`
@@ -3341,6 +3345,7 @@ type RenewBundleBody struct {
 	AllowUnrevocable *bool   `json:"allowUnrevocable,omitzero"` // accept a ring whose settings keep CSM from ending open sessions
 	CSR              *string `json:"csr,omitzero"`              // a certificate request without names, in PEM; the file then holds no key
 	Jmx              *bool   `json:"jmx,omitzero"`              // add a login to JMX, with full control of the nodes; needs bundle:grant. A renewal keeps it
+	Leaked           *bool   `json:"leaked,omitzero"`           // the older versions have leaked: they stop renewing, and their overlap starts now and defaults to 1h
 	Overlap          *string `json:"overlap,omitzero"`          // how long older versions work after this one is downloaded; default: 7d
 }
 
@@ -4210,6 +4215,12 @@ type SecuredSettings struct {
 	Nodes       []NodeSettings `json:"nodes"`
 }
 
+type SeenSecret struct {
+	Command  string `json:"command"` // replaces it
+	Label    string `json:"label"`
+	Resource string `json:"resource"`
+}
+
 type SelfRenewal struct {
 	Anchors   string    `json:"anchors"`         // the CAs to trust, PEM
 	Confirm   bool      `json:"confirm"`         // send a confirmation once the application has loaded the files
@@ -4859,31 +4870,34 @@ type UsagePeriod struct {
 }
 
 type User struct {
-	CreateTime        time.Time `json:"createTime"`
-	Credentials       []string  `json:"credentials,omitzero"` // what the user made that works without the user; not in lists
-	DisabledBy        string    `json:"disabledBy,omitzero"`  // (known values: administrator, inactivity, directory, absence)
-	DisplayName       string    `json:"displayName,omitzero"`
-	Email             string    `json:"email,omitzero"`
-	EndedAccounts     []string  `json:"endedAccounts,omitzero"` // those of samePerson that are disabled or revoked; not in lists
-	ETag              string    `json:"etag"`
-	Factors           []Factor  `json:"factors,omitzero"` // not in lists
-	Failures          int64     `json:"failures"`         // failed logins in a row
-	Groups            []string  `json:"groups,omitzero"`  // as the source last reported them; not in lists
-	HasPassword       bool      `json:"hasPassword"`
-	LastLoginTime     time.Time `json:"lastLoginTime,omitzero"`
-	LockedUntil       time.Time `json:"lockedUntil,omitzero"`
-	MFA               bool      `json:"mfa"` // the user has a second factor in CSM
-	Name              string    `json:"name"`
-	RecoveryCodesLeft int64     `json:"recoveryCodesLeft,omitzero"` // not in lists
-	Revision          int64     `json:"revision"`
-	SamePerson        []string  `json:"samePerson,omitzero"`        // other accounts that count as this person in approvals; not in lists
-	Source            string    `json:"source"`                     // local, or the name of a directory or identity provider
-	State             string    `json:"state"`                      // (known values: active, locked, disabled)
-	Subject           string    `json:"subject"`                    // how role bindings name the user
-	TemporaryPassword bool      `json:"temporaryPassword,omitzero"` // the user must change the password first
-	UID               string    `json:"uid"`
-	UpdateTime        time.Time `json:"updateTime"`
-	Username          string    `json:"username"`
+	CreateTime        time.Time    `json:"createTime"`
+	Credentials       []string     `json:"credentials,omitzero"` // what the user made that works without the user; not in lists
+	DisabledBy        string       `json:"disabledBy,omitzero"`  // (known values: administrator, inactivity, directory, absence)
+	DisplayName       string       `json:"displayName,omitzero"`
+	Email             string       `json:"email,omitzero"`
+	EndedAccounts     []string     `json:"endedAccounts,omitzero"` // those of samePerson that are disabled or revoked; not in lists
+	ETag              string       `json:"etag"`
+	Factors           []Factor     `json:"factors,omitzero"`    // not in lists
+	Failures          int64        `json:"failures"`            // failed logins in a row
+	GroupRoles        []Binding    `json:"groupRoles,omitzero"` // roles through groups, if the caller may list role bindings; not in lists
+	Groups            []string     `json:"groups,omitzero"`     // as the source last reported them; not in lists
+	HasPassword       bool         `json:"hasPassword"`
+	LastLoginTime     time.Time    `json:"lastLoginTime,omitzero"`
+	LocalGroups       []string     `json:"localGroups,omitzero"` // CSM's own groups that have the user as a member; not in lists
+	LockedUntil       time.Time    `json:"lockedUntil,omitzero"`
+	MFA               bool         `json:"mfa"` // the user has a second factor in CSM
+	Name              string       `json:"name"`
+	RecoveryCodesLeft int64        `json:"recoveryCodesLeft,omitzero"` // not in lists
+	Revision          int64        `json:"revision"`
+	SamePerson        []string     `json:"samePerson,omitzero"`        // other accounts that count as this person in approvals; not in lists
+	Secrets           []SeenSecret `json:"secrets,omitzero"`           // what a disabled user has seen that still works; not in lists
+	Source            string       `json:"source"`                     // local, or the name of a directory or identity provider
+	State             string       `json:"state"`                      // (known values: active, locked, disabled)
+	Subject           string       `json:"subject"`                    // how role bindings name the user
+	TemporaryPassword bool         `json:"temporaryPassword,omitzero"` // the user must change the password first
+	UID               string       `json:"uid"`
+	UpdateTime        time.Time    `json:"updateTime"`
+	Username          string       `json:"username"`
 }
 
 type UserChange struct {
