@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"sync"
 
@@ -13,7 +14,7 @@ import (
 
 // OpenSessions are the CQL connections that a ring has now. The zero value means that they are unknown.
 type OpenSessions struct {
-	// ByRole holds the client's address of each connection.
+	// ByRole holds the client's address and port of each connection.
 	ByRole map[string][]string
 	// IsComplete is true if every node has answered.
 	IsComplete bool
@@ -37,11 +38,13 @@ func (s *Service) OpenSessions(ctx context.Context, cluster string) OpenSessions
 	var mu sync.Mutex
 	byRole := map[string][]string{}
 	errs := r.Each(ctx, members, func(_ int, c *ringdb.Conn) error {
-		return c.EachSession(ctx, func(role, address string) {
-			mu.Lock()
-			defer mu.Unlock()
-			byRole[role] = append(byRole[role], address)
-		})
+		open, err := c.Sessions(ctx)
+		mu.Lock()
+		defer mu.Unlock()
+		for role, clients := range open {
+			byRole[role] = append(byRole[role], clients...)
+		}
+		return err
 	})
 	return OpenSessions{ByRole: byRole, IsComplete: errors.Join(errs...) == nil}
 }
@@ -64,7 +67,8 @@ func (o OpenSessions) IsIdle(role string) bool { return o.IsComplete && len(o.By
 func (o OpenSessions) Describe(roles ...string) string {
 	count, addresses := 0, map[string]bool{}
 	for _, role := range roles {
-		for _, address := range o.ByRole[role] {
+		for _, client := range o.ByRole[role] {
+			address, _, _ := net.SplitHostPort(client) // Sessions has joined them
 			count++
 			addresses[address] = true
 		}

@@ -41,7 +41,7 @@ func (r Role) Declaration() roles.Role {
 func RevokeOwned(a *state.Apply, r Role, cause string) error {
 	cluster := resource.Parent(r.FullName)
 	if !r.isDeclared() { // only a declared role can end
-		bare := &clusterv1.DatabaseRoleChange{Role: r.Name, Source: FromAPI, Spec: encode(roles.Role{Spec: roles.Spec{Name: r.Name}})}
+		bare := &clusterv1.DatabaseRoleChange{Role: r.Name, Source: FromAPI, Spec: encode(roles.Role{Spec: r.Spec})}
 		if err := setRole(a, cluster, bare, Role{}, false); err != nil {
 			return fmt.Errorf("declare the role %s: %w", r.Name, err)
 		}
