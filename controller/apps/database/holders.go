@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // Holders ties the roles of one reading to those who hold them.
@@ -87,8 +88,8 @@ func (h Holders) Of(role string) rights.AccessHolder {
 		return cmp.Or(h.bundles[r.Holder], rights.AccessHolder{Kind: rights.UnknownHolder, Bundle: resource.Last(r.Holder)})
 	case slices.Contains([]string{FromShell, FromGroup}, r.Source):
 		return rights.AccessHolder{Kind: rights.Person, Name: r.Holder, Owner: r.Owner}
-	case h.applications[role] && h.ring.Owns(role):
-		return rights.AccessHolder{Kind: rights.Application, Name: role, Owner: r.Owner}
+	case h.ring.Owns(role) && h.applications[tlschange.ApplicationID(role)]:
+		return rights.AccessHolder{Kind: rights.Application, Name: tlschange.ApplicationID(role), Owner: r.Owner}
 	case h.secured[role] && h.ring.Roles[role].Superuser, r.desired.FromSecuring, h.IsUndeclared(role):
 		return rights.AccessHolder{Kind: rights.PasswordsFile, Owner: r.Owner}
 	}
