@@ -70,9 +70,9 @@ func (s *system) must(err error) {
 	}
 
 	doctor, _ := s.Command(s.ctx, "doctor").CombinedOutput() // its exit code only counts the findings
-	s.t.Logf("%s\n%s", doctor, s.Plane.Tails(15))
+	s.t.Logf("%s\n%s", doctor, s.Plane.Tails(6))
 	for _, a := range s.Agents {
-		s.t.Logf("agent of %s:\n%s", a.Node.Name, a.Process.Tail(15))
+		s.t.Logf("agent of %s:\n%s", a.Node.Name, a.Process.Tail(6))
 	}
 	s.t.Fatal(err)
 }

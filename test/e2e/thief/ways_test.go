@@ -69,7 +69,7 @@ var leaver = way{"user disable, and enable", time.Minute, func(s *system, id str
 	s.run("user", "create", id, "--no-password")
 	s.run("access", "grant", "administrator", id, "--system", "--yes")
 	key := s.write(id+".key", s.run("user", "apikey", "create", "laptop", "--user", id))
-	derived := s.write(id+"-derived.key", s.run("user", "apikey", "create", "script", "--api-key-file", key))
+	derived := s.write(id+"-derived.key", s.run("user", "apikey", "create", "script", "--user", id, "--api-key-file", key))
 
 	var personal struct{ Role, Password string }
 	s.must(json.Unmarshal([]byte(s.run("api", "POST", "/v1/tenants/default/clusters/shop/database:createPersonalLogin",
