@@ -78,7 +78,7 @@ var ownWords = map[string]string{
 	"csm compliance":         "assess attest finding profile settings",
 	"csm compliance finding": "accept assign close remediate remediations reopen",
 	"csm context":            "use",
-	"csm db":                 "accept access apply change-passwords check connect disconnect grant observe review roles shell",
+	"csm db":                 "accept access apply change-passwords check connect disconnect grant observe review roles shell who",
 	"csm db access":          "request",
 	"csm db observe":         "--for",
 	"csm db review":          "close keep",
@@ -140,11 +140,11 @@ const otherFlags = `
 	filter fingerprint first first-nodes for-tenant force format found from gateway github-audience goal grant group group-by
 	hand-over helo host host-key http-port id id-token-file identity inhibit-any-policy inhibit-mapping insecure instance internode-port ip
 	ip-addresses issuer issuer-ca jmx jmx-app jmx-port jump jwks keep keep-audit keep-certificates keep-key key key-file key-format key-out key-password-file
-	key-protection key-uri keys keyspace kind known-hosts label level levels limit link log-format log-level management-port markdown max-cas
+	key-protection key-uri keys keyspace kind known-hosts label leaked level levels limit link log-format log-level management-port markdown max-cas
 	max-certificates-per-day max-clusters max-connections max-nodes max-rate max-requests-per-second max-unavailable
 	metadata-port method metrics mode month namespace need network new-key new-password new-superuser no-color no-descriptions
 	no-password no-peers no-way-back node oauth-client-id oauth-scope oauth-url objective ocsp of off older-than once only-this-account open operator
-	order-by output overlap owner parent password-file password-stdin passwords path-length pem pending permission permit pin
+	order-by orphan output overlap owner parent password-file password-stdin passwords path-length pem pending permission permit pin
 	pki-url plaintext plan pod-prefix policy port ports probe-timeout profile protected protection public-key purpose quiet quiet-period
 	raise-after rate reason recipient recovery-out recovery-share region regions rehearsal rejoin release remove renewed-by
 	renews repeat-after replace replicas report request require-policy resolve-after resolver resource rest restart result
