@@ -22,3 +22,15 @@ func TestMembersIncludeNestedGroupsAndNoStrangers(t *testing.T) {
 	_, err := open(t, s).Members(t.Context(), "sta*")
 	wantReason(t, err, "no-group")
 }
+
+func TestALookupConfirmsWhoHasLeftAGroup(t *testing.T) {
+	s := startServer(t)
+	must(t, s.AddUser("carol", password))
+	d := open(t, s)
+
+	for user, want := range map[string]bool{"alice": false, "carol": true, "deleted": true} {
+		if got, err := d.HasLeft(t.Context(), user, "DBAs"); err != nil || got != want {
+			t.Errorf("%s has left: got %t, %v, want %t", user, got, err, want)
+		}
+	}
+}

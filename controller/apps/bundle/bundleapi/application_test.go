@@ -1,9 +1,13 @@
 package bundleapi_test
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 func TestANewApplicationInheritsNoBundleAndNoKey(t *testing.T) {
@@ -53,6 +57,59 @@ func TestDeletingAnApplicationRevokesItsCertificatesAndNoOthers(t *testing.T) {
 	f.get(ada, own, 200, `"state":"revoked"`)
 	f.get(ada, others, 200, `"state":"active"`)
 	f.get(ada, successors, 200, `"state":"active"`)
+}
+
+// secure records what a survey finds after `csm cluster secure`: logins that CSM owns, but has not declared.
+func (f *fixture) secure(logins ...string) {
+	status := database.Status{Passwords: map[string]database.SeenPassword{}}
+	for _, name := range logins {
+		status.Passwords[name] = database.SeenPassword{IsOwned: true}
+	}
+	encoded, err := json.Marshal(status)
+	f.must(err)
+
+	f.world.Log.Must(f.T, &clusterv1.ConnectDatabase{Cluster: f.cluster, Role: "csm", SealedPassword: []byte("sealed")})
+	f.world.Log.Must(f.T, &clusterv1.ReportDatabase{Cluster: f.cluster, Status: encoded})
+}
+
+func TestAnApplicationTakesItsLoginWithItButNoneOfAnother(t *testing.T) {
+	f := newFixture(t)
+	ada := f.world.Ada
+	const ending = tenant + "/clusters/prod/databaseRoles?state=ending"
+	f.secure("orders", "billing")
+	f.create(f.alice, nil, 201)
+	f.create(ada, fields{"application": "billing", "roles": []string{"orders"}}, 201)
+
+	f.post(ada, tenant+"/applications/orders:delete", nil, 409, "also gives access to the bundle billing-prod")
+	f.after(0, orders, "active: waiting")
+
+	f.post(ada, tenant+"/applications/billing:delete", nil, 204)
+	if got := string(f.get(ada, ending, 200)); strings.Contains(got, "billing") {
+		t.Errorf("a login that merely has the application's name ends: %s", got)
+	}
+
+	f.post(ada, tenant+"/applications/orders:delete", nil, 204)
+	f.get(ada, ending, 200, "the deletion of the application orders")
+}
+
+func TestABundleWhoseRoleIsDroppedHasNoAccess(t *testing.T) {
+	f := newFixture(t)
+	f.secure()
+	f.create(f.alice, nil, 201)
+	f.world.Log.Must(t, &clusterv1.SetDatabaseRoles{Cluster: f.cluster, Changes: []*clusterv1.DatabaseRoleChange{
+		{Role: "orders", Source: database.FromAPI, Spec: []byte(`{"role":"orders"}`)}, {Role: "orders", Source: database.FromAPI}}})
+	f.get(f.alice, tenant+"/bundles", 200, `"noAccess":true`)
+}
+
+func TestTheDoctorListsTheLoginOfAnApplicationThatRelease12Deleted(t *testing.T) {
+	f := startFixture(t, true)
+	f.secure("orders", "billing")
+	f.create(f.alice, nil, 201)
+	f.post(f.alice, orders+":revoke", fields{}, 200)
+	f.post(f.world.Ada, tenant+"/applications/orders:delete", nil, 204)
+
+	f.world.Log.Upgrade(t)
+	f.get(f.world.Ada, tenant+"/diagnosis", 200, `can still get in with the login orders"`, "csm db revoke --role orders")
 }
 
 func TestTheDoctorListsTheBundleOfAnApplicationThatRelease12Deleted(t *testing.T) {

@@ -133,3 +133,30 @@ func TestTheDoctorReportsACertificateWithTheNameOfALaterNode(t *testing.T) {
 	u.w.Log.Clock.Advance(3 * remedyDay)
 	wantNone("after they have expired")
 }
+
+func TestACertificateOfADeletedApplicationIsReportedUntilItIsRevoked(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.prints(0, "app create sidecar --dns n1.example --ca internal")
+	u.prints(0, "certificate issue --app sidecar --profile server --server-key P-384 --out ~/first.pem")
+	u.w.Join(u.w.Cluster("prod"), "n1").Install()
+	admin, r := u.w.Client(&u.w.Ada), &remedyCase{user: u}
+
+	u.confirms("app delete sidecar")
+	f, _ := r.findingOfType(admin, "node-name-issued")
+	u.wantText(f.Message, "of the former application sidecar")
+
+	u.w.RunLoop("revoke the certificates of deleted applications")
+	if f, found := r.findingOfType(admin, "node-name-issued"); found {
+		t.Errorf("got %q, want no finding", f.Message)
+	}
+}
+
+func TestAChangeOfNamesWarnsOfTheCertificatesThatItTakes(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.prints(0, "app create orders --dns old.example")
+	u.prints(0, "certificate issue --ca internal --csr "+u.requestFile("old.example")+" --dns old.example")
+
+	u.prints(0, "app update orders --dns new.example", "no longer belong to the application")
+}
