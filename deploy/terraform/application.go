@@ -28,7 +28,7 @@ type application struct {
 
 var applicationKind = kind[application]{
 	name:        "application",
-	description: "An application: the names that its owners can get certificates for. Its certificates stay valid after destroy.",
+	description: "An application: the names that its owners can get certificates for. Destroying it ends its bundles, certificates and database roles.",
 	id:          "tenants/{tenant}/applications/{name}",
 	attributes: attributes{
 		"tenant":      tenantAttribute(),
