@@ -37,7 +37,7 @@ func TestALeakedVersionEndsInAnHourEvenIfItsSuccessorIsNeverFetched(t *testing.T
 	f.download(f.alice, orders)
 
 	f.post(f.alice, orders+":renew", fields{"leaked": true, "csr": leakedKey}, 403, "which has leaked")
-	f.post(f.alice, orders+":renew?planOnly=true", fields{"leaked": true}, 200, "stop renewing now, and end within 1h")
+	f.post(f.alice, orders+":renew?planOnly=true", fields{"leaked": true}, 200, "version 1 and its copies stop renewing now")
 	f.wantExposed(false)
 
 	f.post(f.alice, orders+":renew", fields{"leaked": true}, 200)

@@ -72,10 +72,13 @@ func renew(a *cli.App) *cobra.Command {
 		"  csm bundle renew orders-prod-eu --out orders.zip --replace\n  csm bundle renew orders-prod-eu --overlap 1h --link\n"+
 			"  csm bundle renew orders-prod-eu --leaked --out orders.zip --replace --reason 'it was in a public repository'")
 	c.Long = "The overlap starts when the new version is downloaded. Restart the application with the new file before it is over.\n" + keyHelp
-	overlap := c.Flags().String("overlap", "", "how long older versions go on working (default 7d, or 1h with --leaked)")
+	overlap := c.Flags().String("overlap", "7d", "how long older versions go on working; 1h with --leaked")
 	c.Flags().BoolVar(&d.leaked, "leaked", false, "the file has leaked: its copies stop renewing, and the overlap starts now")
 	d.addFlags(c)
 	return a.Run(c, func(s *cli.Session, args []string) error {
+		if d.leaked && !c.Flags().Changed("overlap") {
+			*overlap = "" // the controller's default
+		}
 		return d.order(s, resource.Last(args[0]), func(csr string) op.Request[api.Bundle] {
 			body := api.RenewBundleBody{Overlap: *overlap, Leaked: d.leaked, CSR: csr, AllowUnrevocable: d.allowUnrevocable, Jmx: d.jmx}
 			return op.RenewBundle(nameOf(s, args[0]), body)
