@@ -89,9 +89,6 @@ func (c clusterAccess) describe(open database.OpenSessions) (lines []string) {
 		switch r.fate {
 		case dropped:
 			ending = slices.Insert(ending, 0, "the role "+r.Name)
-			if r.Login && r.Declaration().FromSecuring {
-				add("take %s out of the passwords file afterwards, so that no later command sets that password again", r.Name)
-			}
 		case foreign:
 			add("the role %s stays, because CSM did not make it for this application", r.Name)
 		case shared:

@@ -218,6 +218,9 @@ func (h harness) read(s *gocql.Session) error {
 func (h harness) isRefused(s *gocql.Session) {
 	h.t.Helper()
 	err := h.read(s)
+	if errors.Is(err, gocql.ErrNoConnections) { // the agent has closed it, and the driver cannot log in again
+		return
+	}
 	if answer, ok := errors.AsType[gocql.RequestError](err); !ok || answer.Code() != gocql.ErrCodeUnauthorized {
 		h.t.Fatalf("the open session is not refused: %v", err)
 	}

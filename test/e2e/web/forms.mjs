@@ -349,15 +349,16 @@ const elsewhere = {
   'operator.mjs': `onboardCluster planRetireRotation retireRotation planSecureMigration secureMigration setMigrationLogins
     planMigration startMigration pauseMigration abortMigration setUpDatabase checkDatabase connectDatabase
     disconnectDatabase observeDatabaseUsage proposeDatabaseRoles keepProtections lowerProtections proveProtections
-    repairProtections takeOverMigration acceptPort withdrawPort setDatabaseLogins`,
+    repairProtections takeOverMigration acceptPort withdrawPort setDatabaseLogins changeDatabaseLogins`,
   'database.mjs': `planDatabase applyDatabase createAccessRequest revokeAccessRequest createAccessReview decideAccessReview
     closeAccessReview createBundle downloadBundle renewBundle linkBundle revokeBundle createDatabaseRole updateDatabaseRole`,
   'migration.mjs': 'resumeMigration backMigration',
   'failures.mjs': `resumeRemediation closeFinding remediateFinding cancelJob retryJob forgetScanResults skipTenantChannel
     deleteAcmeAccount resumeRestore unlockUser resetMfaUser deleteHolder`,
   'journeys.mjs': 'updateBackupSettings',
-  'only as a command, in controller/cmd/csm/commands': 'dismissReopenings testSigner answerOrders retryOrders',
-  'not forms': 'testPolicy testTemplate',
+  'only as a command, in controller/cmd/csm/commands': `dismissReopenings testSigner answerOrders retryOrders
+    confirmDatabaseLogins`,
+  'not forms': 'testPolicy testTemplate createPersonalLogin',
 }
 
 scenario('no form is left out', () => {

@@ -180,7 +180,12 @@ func (x *securing) addRoles(roles []string, plan *api.SecurePlan) error {
 		}
 	}
 
-	err := x.update(x.Cmd.Context(), func() (changed bool) {
+	isEnded, err := readEndedLogins(x.Session, x.cluster)
+	if err != nil {
+		return err
+	}
+	err = x.update(x.Cmd.Context(), func() (changed bool) {
+		x.saved.Applications = slices.DeleteFunc(x.saved.Applications, isEnded)
 		for _, role := range roles {
 			if !x.hasApp(role) {
 				x.saved.Applications, changed = append(x.saved.Applications, api.RingLogin{Role: role, Password: rand.Text()}), true

@@ -32,6 +32,7 @@ type passwordChange struct {
 	only    []string
 	// lostSuperuser is set if the file is to get a superuser.
 	lostSuperuser string
+	isEnded       func(api.RingLogin) bool
 }
 
 // ChangePasswords is the verb change-passwords of the noun db.
@@ -146,8 +147,11 @@ func (x *passwordChange) readPresent() (logins []api.RingLogin, err error) {
 		return nil, x.errUnusable(err)
 	}
 
+	if x.isEnded, err = readEndedLogins(x.Session, x.cluster); err != nil {
+		return nil, err
+	}
 	if len(x.only) == 0 {
-		logins = slices.Clone(x.saved.Applications)
+		logins = slices.DeleteFunc(slices.Clone(x.saved.Applications), x.isEnded)
 	}
 	superuser, err := x.readSuperuser(isLost || len(x.only) == 0)
 	if err != nil {
@@ -161,6 +165,20 @@ func (x *passwordChange) readPresent() (logins []api.RingLogin, err error) {
 		logins = append(logins, api.RingLogin{Role: superuser})
 	}
 	return logins, nil
+}
+
+// readEndedLogins returns a test for the logins whose roles CSM has ended. Their passwords must never be set again.
+func readEndedLogins(s *cli.Session, cluster string) (func(api.RingLogin) bool, error) {
+	all, _, _, err := cli.List(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{}), 0)
+	if err != nil && !fault.Is(err, fault.NotFound) { // the change itself explains a missing connection
+		return nil, err
+	}
+
+	isEnded := map[string]bool{}
+	for _, r := range all {
+		isEnded[r.Role] = r.State == "ending" || r.State == "ended"
+	}
+	return func(l api.RingLogin) bool { return isEnded[l.Role] }, nil
 }
 
 // readSuperuser returns the role that is the file's superuser, or is to become it. It leaves current without a password if CSM's own
@@ -277,6 +295,7 @@ func sendChanges(s *cli.Session, cluster string, superuser *api.RingLogin, c api
 
 // replace puts the logins into saved. It adds one that has left the file meanwhile, because this is its only copy.
 func (x *passwordChange) replace(next []api.RingLogin) {
+	x.saved.Applications = slices.DeleteFunc(x.saved.Applications, x.isEnded)
 	for _, l := range next {
 		at := slices.IndexFunc(x.saved.Applications, func(app api.RingLogin) bool { return app.Role == l.Role })
 		switch {
