@@ -1,1 +1,0 @@
-import{Zc as e,dt as t,ft as r}from"./index-I40WO87d.js";import{n}from"./BundleTable-6KJE_DS-.js";var i=e();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};
