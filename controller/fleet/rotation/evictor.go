@@ -22,8 +22,9 @@ import (
 const (
 	// evictEvery is the least time between two automatic rotations, unless a key is stolen.
 	evictEvery = 24 * time.Hour
-	// routineBake is the pause between two waves, unless a key is stolen.
-	routineBake = time.Minute
+	// routineBake is the pause between two waves, unless a key is stolen. It is short, because the former node has its access meanwhile,
+	// but lets gossip mark a broken node as down.
+	routineBake = 20 * time.Second
 	// evictAgainAfter follows a failed start, which may have left an unused key behind.
 	evictAgainAfter = time.Minute
 )
