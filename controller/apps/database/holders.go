@@ -32,7 +32,7 @@ func (seen Reading) Holders() Holders {
 		_, exists := seen.Ring.Roles[r.Name]
 		isManaged := seen.Ring.Owns(r.Name) || !seen.Ring.Authorizer || r.Source == FromShell || !exists
 		isWatched := r.Live() && r.Adopted()
-		if r.State != Ended && isManaged || isWatched {
+		if isCurrent := r.State != Ended && isManaged; isCurrent || isWatched {
 			h.Records[r.Name] = &seen.Recorded[i]
 		}
 	}

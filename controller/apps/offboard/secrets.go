@@ -52,7 +52,7 @@ const requestedBy = `SELECT 'tenants/' || tenant || '/certificates/' || lower(he
 // maxRequested bounds the certificates that one answer reads from the ledger.
 const maxRequested = 1000
 
-// keysSeen takes it that whoever requests a certificate has its key. Her copy could renew itself like the application's.
+// keysSeen assumes that the requester of a certificate has its key. Her copy could renew itself like the application's.
 func (s Service) keysSeen(ctx context.Context, accounts []string) (seen []person.SeenSecret, _ error) {
 	if !s.Store.InForce(state.Release13) { // until then, her files stop renewing
 		return nil, nil
