@@ -29,7 +29,7 @@ func TestOnlyTheNamedClientLosesItsConnection(t *testing.T) {
 		if accepted, err = listener.Accept(); err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { client.Close(); accepted.Close() })
+		t.Cleanup(func() { _ = errors.Join(client.Close(), accepted.Close()) })
 		return accepted
 	}
 	old, other := connect(), connect()

@@ -89,6 +89,6 @@ func (s Service) Feature() feature.Feature {
 		Loops: []feature.Loop{{Name: "revoke the certificates of deleted applications", AfterRestore: feature.Live, Leader: true,
 			ByTenant: true, Every: 30 * time.Second, Rest: time.Second, Wake: []string{deletedSignal}, Run: s.revokeOfDeleted}},
 		Conditions: s.orphanConditions,
-		Diagnose:   s.halfEndedConditions,
+		Diagnose:   s.diagnose,
 	}
 }

@@ -75,8 +75,8 @@ func (x *Evictor) explain(ctx context.Context, q state.Querier, e eviction) (Rea
 	if wait := e.whyNotNow(); wait != nil {
 		return Reason{Message: "CSM replaces the peer CA " + wait.Message, Remedy: wait.Remedy}, nil
 	}
-	if err := x.recentFailure(e); err != nil {
-		return Reason{Message: "CSM cannot create the next peer CA: " + err.Error(), Remedy: "correct the cause; CSM tries again every minute"}, nil
+	if cause := x.recentFailure(e); cause != "" {
+		return Reason{Message: "CSM cannot create the next peer CA: " + cause, Remedy: "correct the cause; CSM tries again every minute"}, nil
 	}
 
 	p, err := x.Rotations.planEviction(ctx, q, e)

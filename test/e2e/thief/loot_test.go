@@ -168,7 +168,7 @@ func (s *system) copyPeerKey(credential string, n *ring.Node) *loot {
 			c, err := s.linkTo(m, n.Address, key)
 			if err == nil {
 				links = append(links, c)
-				s.t.Cleanup(func() { c.Close() })
+				s.t.Cleanup(func() { _ = c.Close() })
 			}
 			return err
 		})
@@ -183,7 +183,7 @@ func (s *system) copyPeerKey(credential string, n *ring.Node) *loot {
 		getsIn: s.onAnyMember(func(m *ring.Node) error {
 			c, err := s.linkTo(m, n.Address, key)
 			if err == nil {
-				c.Close()
+				_ = c.Close() // the attempt has succeeded either way
 			}
 			return err
 		})}
@@ -207,8 +207,7 @@ func (s *system) linkTo(n *ring.Node, from netip.Addr, key *tls.Certificate) (ne
 	deadlineErr := c.SetReadDeadline(time.Now().Add(patience))
 	_, err = io.ReadFull(c, make([]byte, 12))
 	if err := errors.Join(sendErr, deadlineErr, err); err != nil {
-		c.Close()
-		return nil, err
+		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
 }

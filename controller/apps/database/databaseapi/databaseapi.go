@@ -45,7 +45,6 @@ func Feature(db *database.Service) feature.Feature {
 		Loops: append(db.Loops(), feature.Loop{Name: "end the personal logins of former administrators", AfterRestore: feature.Live,
 			Leader: true, Every: 5 * time.Second, Run: s.endUnpermitted}),
 		Conditions: db.Conditions,
-		Diagnose:   db.EndingConditions,
 		Metrics:    []feature.Metrics{metrics(db)},
 	}
 }

@@ -227,8 +227,8 @@ func (s *api) withRequestedNames(ctx context.Context, tenant string, given certi
 	if app == nil {
 		return given, err
 	}
-	request, err := x509.ParseCertificateRequest(csr)
-	if err != nil {
+	request, _ := x509.ParseCertificateRequest(csr)
+	if request == nil {
 		return given, nil
 	}
 
