@@ -226,7 +226,7 @@ func FuzzRecord(f *testing.F) {
 	})
 }
 
-func TestARoleThatKeepsLoggingInIsReportedOnceInFiveMinutes(t *testing.T) {
+func TestARoleThatKeepsLoggingInIsNotReportedEachTime(t *testing.T) {
 	f := newFixture(t)
 	for _, after := range []time.Duration{0, time.Minute, loginPrecision} {
 		f.watcher.memory.Events.add(entry{kind: "LOGIN_SUCCESS", role: "dba2", time: f.Now.Add(after)})

@@ -80,7 +80,7 @@ func (b *backlog) add(e entry) {
 }
 
 // loginPrecision keeps a role that logs in all the time from causing a report at each poll.
-const loginPrecision = 5 * time.Minute
+const loginPrecision = 4 * time.Minute
 
 // noteLogin keeps only the latest login of each role.
 func (b *backlog) noteLogin(e entry) {

@@ -57,6 +57,8 @@ type Status struct {
 	UnknownLogins []UnknownLogin `json:"unknownLogins,omitempty"`
 	// UnknownSuperusers are the first of the logins with a superuser's rights that CSM does not know.
 	UnknownSuperusers []string `json:"unknownSuperusers,omitempty"`
+	// Undropped are the first logins of others that an access review has revoked, and that the ring still has.
+	Undropped []string `json:"undropped,omitempty"`
 	// Problem says why the survey failed. bundle.ReadUses reads it by its JSON name.
 	Problem string `json:"problem,omitempty"`
 	// LoginRefused is set if the survey failed because the ring does not know CSM's own password.

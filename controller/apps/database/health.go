@@ -152,6 +152,7 @@ func (c Connection) Conditions(counts RoleCounts) (out []health.Condition) {
 		problem(roleBlocked, counts.activeProblem).
 			Fix("the role differs from its declaration, and apply cannot restore it; {} lists all such roles", "csm db plan"+flag),
 		c.superuserCondition(),
+		c.undroppedCondition(),
 		c.replicationCondition(),
 		c.settingsCondition(),
 		problem(broadAccess, c.Status.Broad).Fix("{} finds the permissions that they use", "csm db observe"+flag+" --for 7d"),

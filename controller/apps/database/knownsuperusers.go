@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -24,15 +24,12 @@ const knownSuperusersTable = `
 CREATE TABLE database_known_superusers (
   cluster TEXT NOT NULL,
   role TEXT NOT NULL,
-  since_ms INTEGER NOT NULL,
   PRIMARY KEY (cluster, role)
 ) STRICT, WITHOUT ROWID;`
 
 const (
 	// firstReading is among the known superusers once CSM has taken those that the ring had. No role has this name.
 	firstReading = ""
-	// forgetAfter gives a superuser time to be written. Later, one that the ring lacks is forgotten, so that its name pages again.
-	forgetAfter = 10 * time.Minute
 	// maxSuperuserName is the bound of the command.
 	maxSuperuserName = 256
 )
@@ -42,7 +39,7 @@ var (
 		Doc: "The list of a ring's superusers that raise no alert has changed."}
 
 	unknownSuperuser = health.Define(health.Kind{Type: "unknown-superuser", Scope: health.Cluster, Severity: health.Error, Advice: true,
-		Exposes: true, Urgent: true, Check: health.CheckCassandra, Doc: "A login that CSM does not know has the rights of a superuser."})
+		Exposes: true, Urgent: true, Check: health.CheckCassandra, Doc: "A login that CSM does not know has the rights of a superuser, or can take them."})
 )
 
 // KnowSuperusers records that these roles may be superusers.
@@ -59,18 +56,6 @@ func (s *Service) KnowSuperusers(ctx context.Context, cluster string, names []st
 	return nil
 }
 
-// KnownSuperusers returns since when CSM knows each.
-func (s *Service) KnownSuperusers(ctx context.Context, cluster string) (map[string]time.Time, error) {
-	known := map[string]time.Time{}
-	_, err := state.Select(ctx, s.Store, func(row state.Scanner) (role string, err error) {
-		var since time.Time
-		err = row.Scan(&role, state.Millis(&since))
-		known[role] = since
-		return role, err
-	}, `SELECT role, since_ms FROM database_known_superusers WHERE cluster = ?`, cluster)
-	return known, err
-}
-
 // findUnknownSuperusers leaves a ring alone until securing has turned its logins on, because any client can write roles before that.
 func (s *Service) findUnknownSuperusers(ctx context.Context, cluster string, seen Reading) ([]string, error) {
 	if !s.Store.InForce(state.Release13) || seen.Login == LoginNone {
@@ -85,7 +70,7 @@ func (s *Service) findUnknownSuperusers(ctx context.Context, cluster string, see
 	if err != nil {
 		return nil, err
 	}
-	known, err := s.KnownSuperusers(ctx, cluster)
+	known, err := state.SelectSet(ctx, s.Store, `SELECT role FROM database_known_superusers WHERE cluster = ?`, cluster)
 	if err != nil {
 		return nil, fmt.Errorf("read the known superusers: %w", err)
 	}
@@ -95,49 +80,64 @@ func (s *Service) findUnknownSuperusers(ctx context.Context, cluster string, see
 	}
 
 	present := superusersOf(seen, personal)
-	if _, hasFirst := known[firstReading]; !hasFirst {
+	if !known[firstReading] {
 		if err := s.KnowSuperusers(ctx, cluster, append(slices.Clone(present), firstReading), systemActor); err != nil {
 			return nil, err
 		}
 		for _, name := range present {
-			known[name] = seen.Time
+			known[name] = true
 		}
 	}
 
-	unknown, gone := compareSuperusers(present, known, choices, seen.Time)
-	if len(gone) == 0 {
-		return unknown, nil
-	}
-	return unknown, s.propose(ctx, cluster, systemActor, &clusterv1.SetKnownSuperusers{Cluster: cluster, Forgotten: gone})
+	unknown, gone := compareSuperusers(present, known, choices)
+	return unknown, s.forgetSuperusers(ctx, cluster, gone)
 }
 
-// superusersOf returns the roles by which a client can act as a superuser, without CSM's own and the personal ones.
+// forgetSuperusers lets these names page again. It spares them during a migration, which records its superuser before it writes it.
+func (s *Service) forgetSuperusers(ctx context.Context, cluster string, gone []string) error {
+	if len(gone) == 0 {
+		return nil
+	}
+
+	running, err := state.Select(ctx, s.Store, state.Text, `SELECT cluster FROM ring_migrations WHERE cluster = ? AND end_ms = 0`, cluster)
+	if err != nil || len(running) > 0 {
+		return err
+	}
+	return s.propose(ctx, cluster, systemActor, &clusterv1.SetKnownSuperusers{Cluster: cluster, Forgotten: gone})
+}
+
+// superusersOf returns the logins that are superusers or can make themselves one, without CSM's own and the personal ones.
 func superusersOf(seen Reading, personal []Role) (names []string) {
-	own := map[string]bool{roles.SuperuserRole(seen.Ring.Manager): seen.Ring.HasSuperuser}
+	own := map[string]bool{roles.SuperuserRole(seen.Ring.Manager): seen.Ring.HasSuperuser, seen.Ring.Manager: !seen.Ring.IsSuperuser(seen.Ring.Manager)}
 	for _, r := range personal {
 		own[r.Name] = true
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(seen.Ring.Roles)) {
-		canAct := seen.Ring.Roles[name].Login || seen.Sessions[name] > 0
-		if canAct && !own[name] && seen.Ring.IsSuperuser(name) {
-			names = append(names, clip.Bytes(name, maxSuperuserName))
+	// A missing authorizer and CVE-2025-23015 would make this true of most logins. Each has its own report.
+	c := rights.Cluster{Roles: rights.Roles{ByName: seen.Ring.Roles, Permissions: seen.Ring.Permissions, Authorizer: true},
+		Logins: map[string]rights.Login{}}
+	for name, count := range seen.Sessions {
+		c.Logins[name] = rights.Login{Sessions: count}
+	}
+
+	for _, e := range c.Ask(rights.Question{Permission: "MODIFY", Resource: roles.DataResource("system_auth", "roles")}) {
+		if !own[e.Login] {
+			names = append(names, clip.Bytes(e.Login, maxSuperuserName))
 		}
 	}
 	return names
 }
 
-// compareSuperusers returns the first superusers that must page, and the first known ones that the ring has lost.
-func compareSuperusers(present []string, known map[string]time.Time, choices map[string]Choice, now time.Time) (unknown, gone []string) {
+// compareSuperusers returns the first superusers that must page, and the first known ones that the ring has lost. present is sorted.
+func compareSuperusers(present []string, known map[string]bool, choices map[string]Choice) (unknown, gone []string) {
 	for _, name := range present {
-		if _, isKnown := known[name]; !isKnown || choices[name].IsUnconfirmed {
+		if !known[name] || choices[name].IsUnconfirmed {
 			unknown = append(unknown, name)
 		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(known)) {
-		_, isPresent := slices.BinarySearch(present, name)
-		if name != firstReading && !isPresent && now.Sub(known[name]) > forgetAfter {
+		if _, isPresent := slices.BinarySearch(present, name); !isPresent && name != firstReading {
 			gone = append(gone, name)
 		}
 	}
@@ -146,16 +146,13 @@ func compareSuperusers(present []string, known map[string]time.Time, choices map
 
 // superuserCondition has no message if CSM knows all superusers.
 func (c Connection) superuserCondition() health.Condition {
-	var names []string
-	for _, name := range c.Status.UnknownSuperusers {
-		names = append(names, fmt.Sprintf("%.128q", name))
-	}
+	names := c.Status.UnknownSuperusers
 	if len(names) == 0 {
 		return health.Condition{}
 	}
 
 	id := resource.Last(c.Cluster)
-	condition := unknownSuperuser.On(Name(c.Cluster), "superusers that CSM does not know can read and change everything: %s", firstFew(names))
+	condition := unknownSuperuser.On(Name(c.Cluster), "logins that CSM does not know as superusers can read and change everything: %s", firstQuoted(names))
 	condition.Affected, condition.Parts = len(names), strings.Join(names, "\n")
 	return condition.Fix("drop each that you do not know in `csm db shell -c "+id+"`, and run {} for the others", "csm db accept ROLE -c "+id)
 }
@@ -166,7 +163,7 @@ func applyKnownSuperusers(a *state.Apply, c *clusterv1.SetKnownSuperusers) (*clu
 	}
 
 	for _, role := range c.Known {
-		if _, err := a.Exec(`INSERT OR REPLACE INTO database_known_superusers VALUES (?, ?, ?)`, c.Cluster, role, a.Now.UnixMilli()); err != nil {
+		if _, err := a.Exec(`INSERT OR REPLACE INTO database_known_superusers VALUES (?, ?)`, c.Cluster, role); err != nil {
 			return nil, fmt.Errorf("store the superuser %.128q: %w", role, err)
 		}
 	}

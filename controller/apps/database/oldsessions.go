@@ -338,5 +338,5 @@ func describeOldSessions(open []oldSession, now time.Time) health.Condition {
 	return oldSessionsOpen.On(Name(open[0].cluster), "sessions with the previous password of %s may still work on %s",
 		firstFew(slices.Sorted(maps.Keys(names))), firstFew(slices.Sorted(maps.Keys(nodes)))).
 		From(since).WorstIf(now.Sub(since) > oldSessionsPageAfter).
-		Do("CSM keeps trying, and the agent's log says what stops it; `nodetool disablebinary` and `enablebinary` close all sessions of a node")
+		Do("check that the agents run there, and read their logs; or `nodetool disablebinary` and `enablebinary` close all sessions of a node")
 }

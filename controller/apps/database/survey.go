@@ -145,6 +145,9 @@ func (s *Service) inspectRing(ctx context.Context, r *ring, cluster string, stat
 	if status.UnknownSuperusers, err = s.findUnknownSuperusers(ctx, cluster, seen); err != nil {
 		return err
 	}
+	if status.Undropped, err = s.findUndropped(ctx, cluster, seen); err != nil {
+		return err
+	}
 	status.Broad = describeBroadAccess(actual, recorded)
 	logins, err := s.bundleLogins(ctx, cluster, actual, recorded)
 	if err != nil {

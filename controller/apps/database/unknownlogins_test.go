@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -31,16 +30,18 @@ func TestALongListOfUnknownLoginsSaysThatItIsCut(t *testing.T) {
 }
 
 func TestOnlyAKnownSuperuserRaisesNoAlert(t *testing.T) {
-	now, super := time.Now(), roles.Actual{Login: true, Superuser: true}
+	super := roles.Actual{Login: true, Superuser: true}
 	seen := Reading{Sessions: map[string]int{"locked": 1}, Ring: &roles.Ring{Manager: "csm", HasSuperuser: true, Roles: map[string]roles.Actual{
 		"admin": super, "alice_k3": super, "csm_superuser": super, "dba2": super, "unconfirmed": super, "app": {Login: true},
-		"gods": {Superuser: true}, "heir": {Login: true, MemberOf: []string{"gods"}}, "locked": {Superuser: true}}}}
-	known := map[string]time.Time{firstReading: {}, "admin": {}, "unconfirmed": {}, "dropped": now.Add(-time.Hour), "coming": now}
+		"gods": {Superuser: true}, "heir": {Login: true, MemberOf: []string{"gods"}}, "locked": {Superuser: true}, "taker": {Login: true},
+		"writer": {Login: true}}, Permissions: map[string]map[string][]string{"taker": {"roles/admin": {"ALTER"}},
+		"writer": {"data/system_auth": {"MODIFY"}}, "app": {"data": {"MODIFY"}}}}}
+	known := map[string]bool{firstReading: true, "admin": true, "unconfirmed": true, "dropped": true}
 
 	present := superusersOf(seen, []Role{{Spec: roles.Spec{Name: "alice_k3"}}})
-	unknown, gone := compareSuperusers(present, known, map[string]Choice{"unconfirmed": {IsUnconfirmed: true}}, now)
+	unknown, gone := compareSuperusers(present, known, map[string]Choice{"unconfirmed": {IsUnconfirmed: true}})
 
-	if diff := cmp.Diff([]string{"dba2", "heir", "locked", "unconfirmed"}, unknown); diff != "" {
+	if diff := cmp.Diff([]string{"dba2", "heir", "locked", "taker", "unconfirmed", "writer"}, unknown); diff != "" {
 		t.Errorf("unknown superusers (-want +got):\n%s", diff)
 	}
 	if diff := cmp.Diff([]string{"dropped"}, gone); diff != "" {

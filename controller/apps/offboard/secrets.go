@@ -38,7 +38,8 @@ func (s Service) SecretsSeen(ctx context.Context, accounts []string) ([]person.S
 	passwords, passwordsErr := s.passwordsSeen(ctx, accounts)
 	bundles, bundlesErr := s.bundlesSeen(ctx, accounts)
 	keys, keysErr := s.keysSeen(ctx, accounts)
-	return slices.Concat(passwords, bundles, keys), errors.Join(passwordsErr, bundlesErr, keysErr)
+	logins, loginsErr := s.loginsMade(ctx, accounts)
+	return slices.Concat(passwords, logins, bundles, keys), errors.Join(passwordsErr, loginsErr, bundlesErr, keysErr)
 }
 
 // requestedBy selects the newest valid certificate of each file that one of the accounts ?1 requested, at the time ?2.

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -117,6 +118,11 @@ func (s Service) Decide(ctx context.Context, name string, item Login, decision, 
 	}
 	err := s.propose(ctx, name, actor, &clusterv1.DecideAccessReview{Name: name, Role: item.Role, Decision: decision, Decider: subject,
 		Comment: comment})
+	if err == nil && item.Source == Foreign && !state.OnlyTries(ctx) { // the survey reports a revoked login until it is dropped
+		if err := s.Database.Survey(ctx, resource.Parent(name)); !fault.HasReason(err, database.NotConnected) {
+			return err
+		}
+	}
 	if err != nil || decision != Revoke || item.Source != database.FromBundle {
 		return err
 	}

@@ -210,14 +210,18 @@ func (s *search) ownRightsOf(role string) []AccessRight {
 	}
 
 	rights, all := []AccessRight{}, s.ancestorsOf(role)
+	hasWhole := slices.ContainsFunc(all, func(a ancestor) bool { return slices.ContainsFunc(s.matches[a.role], isWhole) })
 	for i, a := range all {
+		path := all.pathTo(i)
 		if s.ByName[a.role].Superuser {
-			rights = []AccessRight{{By: Superuser, Through: all.pathTo(i)}}
+			rights = []AccessRight{{By: Superuser, Through: path}}
 			break
 		}
+
 		for _, right := range s.matches[a.role] {
-			right.Through = all.pathTo(i)
-			rights = append(rights, right)
+			if right.Through = path; !right.IsPart || !hasWhole { // beside the whole, its parts would only lengthen the answer
+				rights = append(rights, right)
+			}
 		}
 	}
 	s.found[role] = rights

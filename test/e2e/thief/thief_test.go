@@ -180,10 +180,11 @@ func TestTheCopiesOutliveTheirEndInTheRelease(t *testing.T) {
 
 	for name, all := range copies {
 		for _, c := range all {
-			if !c.session() {
+			works := c.session()
+			if !works {
 				t.Errorf("%s, %s: got no data, want the fault of the release", name, c.credential)
 			}
-			t.Logf("%s, %s: the session works; a new connection: %t", name, c.credential, c.getsIn())
+			t.Logf("%s, %s: the session works: %t; a new connection: %t", name, c.credential, works, c.getsIn())
 		}
 	}
 	t.Logf("verdict: %s", s.verdict())

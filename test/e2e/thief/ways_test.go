@@ -21,7 +21,7 @@ var revokedBundle = way{"bundle revoke", time.Minute, func(s *system, id string)
 
 var revokedCertificate = way{"certificate revoke", time.Minute, func(s *system, id string) ([]*loot, func()) {
 	f := s.newBundle(id)
-	return []*loot{s.copyLogin("a bundle", f.login())}, func() { s.confirm("certificate", "revoke", f.fingerprint(), "--why", "keyCompromise") }
+	return []*loot{s.copyLogin("a bundle", f.login())}, func() { s.confirm("certificate", "revoke", f.fingerprint(), "--why", "privilegeWithdrawn") }
 }}
 
 var leakedFile = way{"bundle renew --leaked, and revoke --version", time.Minute, func(s *system, id string) ([]*loot, func()) {

@@ -40,7 +40,7 @@ func itemsView(s *cli.Session, all []api.AccessReviewItem) ui.View {
 			decision += " (" + i.Outcome + ")"
 		}
 		t.Add(i.Role, i.Source, cmp.Or(i.Owner, "-"), ago(s, i.SinceTime), ago(s, i.LastUseTime), decision, i.Decider, i.Holder,
-			strings.ReplaceAll(cli.NamesCell(i.Access), `"`, ""))
+			strings.ReplaceAll(strings.Join(i.Access, "; "), `"`, ""))
 	}
 	return ui.View{Table: t}
 }

@@ -94,7 +94,7 @@ func accessTable(s *cli.Session, answer api.AccessAnswer) *ui.Table {
 
 		t.Add(e.Cluster, e.Port, cmp.Or(e.Login, "-"), holder, sessions, ago(s, e.LastLoginTime), first)
 		for _, right := range e.RightsText[min(1, len(e.RightsText)):] {
-			t.Add("", "", "", "", "", "", right)
+			t.Add(" ", " ", " ", " ", " ", " ", right) // an empty cell would show a dash
 		}
 	}
 	return t

@@ -8,12 +8,15 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/apps/review"
+	"github.com/cassandra-security-manager/csm/controller/apps/rights"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -74,7 +77,32 @@ func (s api) ask(ctx context.Context, in *AccessQuestion) (review.AccessAnswer, 
 	}
 
 	rest.RequestOf(ctx).Leave() // a ring may be slow to answer
-	return s.reviews.Ask(ctx, clusters, q)
+	answer, err := s.reviews.Ask(ctx, clusters, q)
+	if err != nil || slices.ContainsFunc(answer.Entries, func(e review.AccessLine) bool { return e.Holder.Name != "" }) {
+		return answer, err
+	}
+	return answer, s.checkHolder(ctx, in.Tenant, q)
+}
+
+// checkHolder keeps a mistyped name from reading as "has no access".
+func (s api) checkHolder(ctx context.Context, tenant string, q review.Question) error {
+	return s.reviews.Database.Store.View(ctx, func(ctx context.Context, db state.Querier) error {
+		if q.Application != "" {
+			_, err := access.ReadApplication(ctx, db, access.ApplicationName(tenant, q.Application))
+			return err
+		}
+
+		for _, account := range q.Accounts {
+			if _, err := access.Resolve(ctx, db, account, "", s.Clock.Now()); !fault.Is(err, fault.NotFound) {
+				return nil
+			}
+		}
+		if len(q.Accounts) == 0 {
+			return nil
+		}
+		return fault.New(fault.NotFound, "no-such-holder", "CSM knows no %.200s, and no login of that person", q.Accounts[0]).
+			Do("see `csm user list`; write a user of a directory as SOURCE/NAME")
+	})
 }
 
 // clustersOf refuses a caller who may ask about no cluster, because an empty answer would read as "no access".
@@ -133,8 +161,12 @@ func reportOf(a review.AccessAnswer) *document.Document {
 		if len(lines) == 0 {
 			lines = []string{"none"}
 		}
+		var sessions any // CSM counts only those of CQL logins
+		if e.Port == rights.CQL && e.Login != "" {
+			sessions = e.Sessions
+		}
 		for _, line := range lines {
-			t.Add(e.Cluster, e.Port, e.Login, holder, line, e.Sessions, timeCell(e.LastLoginTime))
+			t.Add(e.Cluster, e.Port, e.Login, holder, line, sessions, timeCell(e.LastLoginTime))
 		}
 	}
 

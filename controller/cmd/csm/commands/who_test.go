@@ -29,9 +29,10 @@ func TestWhoCanReadAKeyspace(t *testing.T) {
 	if out := u.run("db", "who", "shop").out; strings.Contains(out, "carl") {
 		t.Errorf("got %s, want no login that lacks a password", out)
 	}
-	if out := u.run("db", "who", "--user", "alice").out; strings.Contains(out, "dora") {
-		t.Errorf("got %s, want only what alice holds", out)
-	}
+	u.prints(4, "db who --user erik", "csm user list")
+	u.prints(4, "db who --app ordres")
+	u.prints(0, "user create erik --no-password")
+	u.prints(0, "db who --user erik", "none")
 
 	report := u.file("who.csv", "")
 	u.prints(0, "db who shop --out "+report)
@@ -55,5 +56,20 @@ func TestANewSuperuserIsAnErrorUntilItIsAccepted(t *testing.T) {
 
 	if out := u.run("db", "accept", "dba2").out; strings.Contains(out, "dba2") {
 		t.Errorf("got %s, want no word of dba2", out)
+	}
+}
+
+func TestALoginThatAReviewCannotEndIsReportedUntilItIsDropped(t *testing.T) {
+	t.Parallel()
+	u, ring := withDatabase(t)
+	ring.addRole("bob", &cassandraRole{login: true, passwordHash: "hash"})
+
+	u.prints(0, "db review start q4")
+	u.prints(0, "db review revoke q4 bob --yes", "manual")
+	u.prints(0, "db status", `still work: "bob"`, "DROP ROLE")
+
+	ring.answer("DROP ROLE IF EXISTS 'bob'", 0)
+	if out := u.run("db", "check").out; strings.Contains(out, "bob") {
+		t.Errorf("got %s, want no word of bob", out)
 	}
 }

@@ -35,6 +35,8 @@ type appFiles struct {
 	// pending are the roles of the applications that may lack their file. hasTried is true once the command has tried to make those.
 	pending  []string
 	hasTried bool
+	// newRoles are those that this command has added to a secured cluster.
+	newRoles []string
 	// forMedusa is false unless the operator or the plan asks for Medusa's zip. An unused one would hold each rotation.
 	forMedusa bool
 }
@@ -204,6 +206,7 @@ func (x *securing) addRoles(roles []string, plan *api.SecurePlan) error {
 	}
 	x.Say("saved the passwords of %s in %s", rolesOf(logins), x.file)
 
+	x.files.newRoles = roles
 	for _, role := range roles {
 		if has, _ := x.hasFile(role); has { // giveFile reports a failure
 			x.Say("warning: the files of the dropped role %q lack this access until you run `csm db apply -c %s`", role, resource.Last(x.cluster))
@@ -245,7 +248,7 @@ func (x *securing) explainFailure(role string, f *fault.Error) string {
 	return f.Error() + ". To try again: " + again
 }
 
-// hasFile is also true if the bundle was revoked, so that a repeated command undoes no revocation.
+// hasFile is also true if the bundle was revoked, so that a repeated command undoes no revocation. A new role begins again.
 func (x *securing) hasFile(role string) (bool, error) {
 	b, _, err := cli.Get(x.Session, op.GetBundle(x.NameIn("bundles", x.bundleID(role))).With(op.Linearizable()))
 	if fault.Is(err, fault.NotFound) {
@@ -260,7 +263,7 @@ func (x *securing) hasFile(role string) (bool, error) {
 			Do("choose another ID")
 	}
 	wasDownloaded := slices.ContainsFunc(b.Versions, func(v api.BundleVersion) bool { return !v.DownloadTime.IsZero() })
-	return wasDownloaded || b.State == "active", nil
+	return wasDownloaded && !slices.Contains(x.files.newRoles, role) || b.State == "active", nil
 }
 
 func (x *securing) giveFile(role string, stages []api.SecureStage) error {
