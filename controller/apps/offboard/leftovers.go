@@ -177,5 +177,5 @@ func describeHalfEnded(subject string, working []string) health.Condition {
 
 	name := strings.TrimPrefix(subject, "certificate:")
 	return personHalfEnded.On(resource.Admin(name), message, subject, firstFew(working)).
-		Do("run `csm-controller admin revoke " + name + "` on a controller; if the person stays, give her a new certificate there")
+		Do("run `csm-controller admin revoke " + name + " --reason ...` on a controller; if the person stays, give her a new certificate there")
 }

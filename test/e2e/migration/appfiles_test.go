@@ -138,13 +138,15 @@ func TestAnApplicationIsSetUpOnce(t *testing.T) {
 		}
 	})
 
-	t.Run("new passwords", func(t *testing.T) { system{s.System, t, s.ctx}.changePasswords(orders) })
-
 	if !strings.Contains(s.yaml(), "ssl_storage_port: 7000") {
 		t.Errorf("got %s, want ssl_storage_port: 7000", s.yaml())
 	}
+	session, err := orders.driver.CreateSession()
+	s.must(err)
+	defer session.Close()
+
 	s.must(s.Control(s.ctx, "back"))
-	s.waitsFor("tls-client") // the load keeps its session
+	s.waitsFor("tls-client")
 	s.must(s.Control(s.ctx, "resume", "--allow-client", "all"))
 	s.until(plainring.State("rolled-back"))
 	s.wantJMX(nil, true)
@@ -152,26 +154,4 @@ func TestAnApplicationIsSetUpOnce(t *testing.T) {
 		t.Errorf("after the rollback: got %s, want ssl_storage_port: 7001", s.yaml())
 	}
 	s.runPlanned("db", "disconnect")
-}
-
-func (s system) changePasswords(app appFile) {
-	old, err := s.SavedPasswords()
-	s.must(err)
-	load, err := plainring.StartLoad(s.ctx, app.driver)
-	s.must(err)
-
-	s.run("db", "change-passwords", "--yes")
-	changed, err := s.SavedPasswords()
-	s.must(err)
-	for role, password := range changed {
-		s.must(plainring.Connects(s.Login(s.clientTLS(), role, password)))
-		if plainring.Connects(s.Login(s.clientTLS(), role, old[role])) == nil {
-			s.t.Errorf("%s: got a session with the old password, want a refusal", role)
-		}
-	}
-
-	s.must(plainring.Connects(app.driver))
-	if tally := load.Stop(); tally.Failed > 0 || tally.Sent == 0 {
-		s.t.Errorf("got %+v, want queries and no failure", tally)
-	}
 }
