@@ -73,7 +73,7 @@ var rotationEdits = []edit{
 	{seenFile, `case back[who]:`, `case back[who], true:`},
 	{seenFile, `if len(x.Nodes) == 0 {`, `if true {`},
 
-	{applyFile, `if len(p.Blockers) > 0 {`, `if false {`},
+	{applyFile, `if err == nil && len(p.Blockers) > 0 {`, `if false {`},
 	{applyFile, `if !bytes.Equal(p.computeHash(), c.PlanHash) {`, `if false && !bytes.Equal(p.computeHash(), c.PlanHash) {`},
 	{applyFile, `case r.phase != phases.Reissued:`, `case false:`},
 	{applyFile, `p.Hash != hex.EncodeToString(c.PlanHash) {`, `false && p.Hash != hex.EncodeToString(c.PlanHash) {`},
@@ -100,7 +100,7 @@ var rotationEdits = []edit{
 		w.Members`, `if false {
 		w.Members`},
 
-	{asideFile, `case x.Up:`, `case false:`},
+	{asideFile, `case x.Up && !x.isRevoked:`, `case false:`},
 	{asideFile, `case x.Incarnation != c.Incarnation:`, `case false:`},
 	{asideFile, `case c.Reason == "":`, `case false:`},
 	{asideFile, `return m.Aside != "" && m.Up }`, `return false }`},
