@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 	"time"
@@ -107,12 +108,17 @@ func (w *world) spec(token, key string) joining.JoinSpec {
 // joined is a node whose agent has joined and is connected in mode manage; nothing is installed.
 func (w *world) joined(node string) *member {
 	w.t.Helper()
-	j, err := w.Join(ctx, w.spec(w.token(node, joining.TokenSpec{}), "key of "+node))
+	return w.joinedBy(w.spec(w.token(node, joining.TokenSpec{}), "key of "+node))
+}
+
+func (w *world) joinedBy(s joining.JoinSpec) *member {
+	w.t.Helper()
+	j, err := w.Join(ctx, s)
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	m := &member{w: w, name: j.Node, uid: j.UID, incarnation: j.Incarnation,
-		agent:    &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1, Machine: []byte(node)},
+		agent:    &agentv1.AgentFacts{Mode: agentv1.Mode_MODE_MANAGE, GenerationCounter: 1, Machine: []byte(path.Base(j.Node))},
 		instance: &agentv1.InstanceFacts{ClusterName: "ring"},
 		store: &agentv1.StoreFacts{Store: "node", State: agentv1.InstallState_INSTALL_STATE_ABSENT, Ports: []*agentv1.Port{
 			{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: "10.0.0.1", Port: 7000},

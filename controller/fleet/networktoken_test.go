@@ -2,6 +2,7 @@ package fleet_test
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -117,4 +118,36 @@ func TestAHostThatTheRingContradictsWaitsAndHoldsAUse(t *testing.T) {
 	if err := join("4"); err != nil {
 		t.Errorf("with the token of a later run: %v", err)
 	}
+}
+
+func TestATokenEndsWhenItsRunningRingIsComplete(t *testing.T) {
+	t.Parallel()
+	for isRunning, want := range map[bool]string{true: "token-revoked", false: ""} {
+		w := newWorld(t)
+		secret, _, err := w.CreateToken(ctx, cluster, joining.TokenSpec{Uses: 100, Scope: joining.Scope{Networks: []string{"10.0.0.0/24"}}}, ann)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for n := 1; n <= 2; n++ {
+			w.joinRing(secret, n, isRunning).sees(n, 1, 2)
+			if err := w.EndSpareTokens(ctx); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		_, err = w.Join(ctx, w.host(secret, "stranger", "10.0.0.99"))
+		if want != "" {
+			wantReason(t, err, want)
+		} else if err != nil {
+			t.Errorf("a token that builds a ring: got %v, want it to admit another host", err)
+		}
+	}
+}
+
+func (w *world) joinRing(token string, n int, isRunning bool) *member {
+	w.t.Helper()
+	s := w.host(token, fmt.Sprint("n", n), fmt.Sprint("10.0.0.", n))
+	s.Instance.Running = isRunning
+	return w.joinedBy(s)
 }

@@ -59,6 +59,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/s3/s3api"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/drillwork"
+	"github.com/cassandra-security-manager/csm/controller/server/hostsecrets"
 )
 
 // Each method of this file gives one feature its Env and the services that it names.
@@ -69,8 +70,13 @@ func (s Services) systemDeps() systemapi.Deps {
 	return systemapi.Deps{Env: s.Env, Members: s.Quorum, Keyring: s.Keyring, Fleet: s.Fleet, Grace: s.Grace, Health: s.health,
 		Pin: s.SystemCA.Pin, LastBackup: s.Backups.NewestUsable, Stopping: s.drain.Stopping, AgentAddresses: s.agentAddresses,
 		CapToken: s.Logins.CapToken, Identity: s.Identity.Leaf, Rollouts: s.Rollouts, Rotations: s.Rotations,
-		BackupTarget: s.Backups.Target, SigningIssuers: s.Authorities.SigningIssuers, SharePlaces: datadir.Dir(s.Env.DataDir).SharePlaces(),
+		BackupTarget: s.Backups.Target, SigningIssuers: s.Authorities.SigningIssuers, FindShares: datadir.Dir(s.Env.DataDir).Shares,
 		Migrations: migration.Migrations{Store: s.Env.Store, Log: s.Env.Log, Clock: s.Env.Clock}}
+}
+
+func (s Services) hostSecrets() feature.Feature {
+	return hostsecrets.Feature(s.Env, hostsecrets.Deps{Identity: s.Identity, KEK: s.KEK, IsKEKUnderHostKey: s.Config.SealsWithHostKey(),
+		Keyring: s.Keyring})
 }
 
 func (s Services) keyring() feature.Feature {

@@ -99,6 +99,7 @@ var features = []struct {
 	{consensus.Module(), Services.system},
 	{restore.Module(), Services.restore}, // before the interceptors that write
 	{keyring.Module(archive.CheckNoHold), Services.keyring},
+	{state.Module{Name: "host secrets"}, Services.hostSecrets},
 	{erasure.Module(), func(s Services) feature.Feature { return erasure.Feature(s.Env, s.Quorum) }},
 	{hsmlog.Module(), Services.hsm},
 	{state.Module{Name: "vault"}, Services.vault},

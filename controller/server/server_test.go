@@ -238,7 +238,7 @@ func TestAControllerStartsOnlyOnItsOwnFolder(t *testing.T) {
 	if err := server.Run(ctx, other, silent(), nil); !fault.HasReason(err, "wrong-name") {
 		t.Errorf("another name: %v", err)
 	}
-	if err := os.WriteFile(filepath.Join(cfg.DataDir, "kek", "master.key"), make([]byte, 32), 0o600); err != nil {
+	if err := os.WriteFile(cfg.HostKey().FileIn(cfg.DataDir+"-seal"), make([]byte, 32), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	var f *fault.Error

@@ -167,6 +167,9 @@ func wireKeyHolders(s *Services) (err error) {
 	name := s.Installation.Name
 	s.Keeper = &localkek.Keeper{Controller: name, KEK: s.KEK, Ring: s.Keyring, Quorum: s.Quorum, Store: s.Store, Clock: s.Clock,
 		Logger: s.Logger, Outside: s.Config.Seal.Outside()}
+	if s.Config.SealsWithHostKey() {
+		s.Keeper.FilePlace = s.Config.HostKey().Place
+	}
 	s.Uses = hsmlog.NewRecorder(name, s.Quorum, s.Clock)
 	s.Keyring.SetUseLog(s.Uses)
 

@@ -1,5 +1,5 @@
 # A trial: one controller and one Cassandra whose certificates it manages. See docs/guides/containers.md.
-# Not for production: the volumes hold the CA together with the key that opens it, and there is no backup.
+# Not for production: there is one controller, and no backup.
 x-confined: &confined
   read_only: true
   cap_drop: [ALL]
@@ -16,7 +16,7 @@ services:
       CSM_REGION: local
       CSM_ADVERTISE: controller
     ports: ["127.0.0.1:9640:9640"]
-    volumes: [controller:/var/lib/csm, admin:/home/csm]
+    volumes: [controller:/var/lib/csm, seal:/var/lib/csm-seal, admin:/home/csm]
     stop_grace_period: 30s
 
   # Creates a context for csm, the cluster and the node's token, and ends.
@@ -51,6 +51,7 @@ services:
 
 volumes:
   controller:
+  seal:
   admin:
   join:
   cassandra:

@@ -5066,6 +5066,20 @@ components:
         - resource
         - message
       type: object
+    ConfirmRecoveryKeyRequest:
+      additionalProperties: false
+      properties:
+        reason:
+          maxLength: 1024
+          type: string
+        receipt:
+          contentEncoding: base64
+          description: SHA-256 of the share's line, without white space
+          maxLength: 64
+          type: string
+      required:
+        - receipt
+      type: object
     ConfirmTotpRequest:
       additionalProperties: false
       properties:
@@ -6563,6 +6577,13 @@ components:
           format: int32
           minimum: 0
           type: integer
+      type: object
+    DownloadRecoveryKeyRequest:
+      additionalProperties: false
+      properties:
+        reason:
+          maxLength: 1024
+          type: string
       type: object
     Drill:
       additionalProperties: false
@@ -9074,6 +9095,9 @@ components:
           description: sealed since
           format: date-time
           type: string
+        waiting:
+          description: the recovery share waits on the controllers until a person proves its receipt
+          type: boolean
       required:
         - name
         - state
@@ -15192,6 +15216,13 @@ components:
           type:
             - array
             - "null"
+      type: object
+    RecoveryShare:
+      additionalProperties: false
+      properties:
+        share:
+          description: one line; absent with validateOnly
+          type: string
       type: object
     RedeemLoginLinkRequest:
       additionalProperties: false
@@ -26412,6 +26443,104 @@ paths:
       tags:
         - keys
       x-csm-permission: kek:list
+  /v1/system/keks/recovery:confirm:
+    post:
+      operationId: confirmRecoveryKey
+      parameters:
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ConfirmRecoveryKeyRequest'
+        required: true
+      responses:
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Prove the receipt of the recovery share that waits. The controllers then delete their copy
+      tags:
+        - keys
+      x-csm-permission: kek:replace
+  /v1/system/keks/recovery:download:
+    post:
+      operationId: downloadRecoveryKey
+      parameters:
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/DownloadRecoveryKeyRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RecoveryShare'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the recovery share, while it waits on the controllers for a person
+      tags:
+        - keys
+      x-csm-permission: kek:replace
   /v1/system/keks/recovery:replace:
     post:
       operationId: replaceRecoveryKey

@@ -47,7 +47,7 @@ const day = 24 * time.Hour
 // DefaultConfig follows PCI DSS 4.0.1, requirements 8.2.6, 8.2.8, 8.3.4 and 8.3.6.
 func DefaultConfig() Config {
 	return Config{MinPasswordLength: 12, MaxFailures: 10, Lockout: 30 * time.Minute, SessionIdle: 15 * time.Minute,
-		SessionLifetime: 12 * time.Hour, DisableUnusedAfter: 90 * day, MaxAPIKeyLifetime: 365 * day}
+		SessionLifetime: 12 * time.Hour, DisableUnusedAfter: 90 * day, MaxAPIKeyLifetime: 365 * day, LimitPrograms: true}
 }
 
 // Check reports every problem in the section.

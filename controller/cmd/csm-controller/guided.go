@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	client "github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/firstrun"
@@ -36,24 +37,28 @@ func (r *initRequest) initGuided(cmd *cobra.Command) error {
 	if err := r.guide.FillNetworks(cmd.Context(), cfg.Advertise); err != nil {
 		return err
 	}
-	if !cmd.Flags().Changed("recovery-out") {
-		r.RecoveryOut = datadir.Dir(cfg.DataDir).RecoveryShare()
-	}
-	if err := r.requireAdminFile(cfg); err != nil {
+	if err := r.requireAdminFile(cmd, cfg); err != nil {
 		return err
 	}
 
 	if service == nil {
 		return r.guideInForeground(cmd, cfg)
 	}
-	if err := initService(cmd, service, cfg, r.InitOptions); err != nil {
+	if err := r.initService(cmd, service, cfg); err != nil {
 		return err
 	}
 	return r.runGuide(cmd, cfg)
 }
 
-func (r *initRequest) requireAdminFile(cfg settings.Config) error {
+// requireAdminFile finds the administrator's file for a repeated init, also from another folder.
+func (r *initRequest) requireAdminFile(cmd *cobra.Command, cfg settings.Config) error {
 	if exists(r.AdminOut) || !setup.Installed(cfg) {
+		return nil
+	}
+
+	saved := client.SavedCertificate(cli.Of(cmd).Env, "https://"+cfg.APIAddress())
+	if !cmd.Flags().Changed("admin-out") && exists(saved) {
+		r.AdminOut = saved
 		return nil
 	}
 	if exists(datadir.Dir(cfg.DataDir).Path("admin-out")) { // initService moves it
@@ -73,7 +78,7 @@ func (r *initRequest) runGuide(cmd *cobra.Command, cfg settings.Config) error {
 	if err != nil {
 		return err
 	}
-	return guide.Run(r.guide)
+	return guide.Run(r.guide, r.typed(cli.Of(cmd)))
 }
 
 // guideInForeground is for a host without the package. The controller outlives a guide that fails, because others may depend on it.

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -22,6 +23,8 @@ type initRequest struct {
 	choices hostsetup.Choices
 	guide   firstrun.Options
 	start   bool
+	// lines is nil until a question reads the terminal.
+	lines chan string
 }
 
 func initCommand() *cobra.Command {
@@ -43,7 +46,9 @@ func initCommand() *cobra.Command {
 	r.guide.AddFlags(f)
 	f.StringVar(&r.Admin, "admin", "admin", "name of the first administrator")
 	f.StringVar(&r.AdminOut, "admin-out", "admin.pem", "file for the administrator's key and certificate")
-	f.StringVar(&r.RecoveryOut, "recovery-out", datadir.ShareName, "file for the recovery share; with --cluster, in the folder above data_dir")
+	f.StringVar(&r.RecoveryOut, "recovery-out", "", "file for the recovery share (default: a terminal shows it; otherwise it waits on the controllers)")
+	f.String(shareFlag, "", "read the recovery share from standard input")
+	_ = f.MarkHidden(shareFlag)
 	f.StringVar(&r.Root, "root", "lab",
 		"lab: a root, and an issuer for this region; subordinate: a request for an issuer under\n"+
 			"your own CA; offline: no CA yet, issuers are signed elsewhere (csm ca csr, csm ca install); none: no CA yet")
@@ -104,6 +109,12 @@ func (r *initRequest) create(cmd *cobra.Command, cfg settings.Config) (res setup
 		}
 	}
 
+	if !setup.Installed(cfg) {
+		if err := r.chooseShare(cmd); err != nil {
+			return res, err
+		}
+	}
+
 	if !cmd.Flags().Changed("timeout") {
 		g.Timeout += cfg.DiskStallLimit
 	}
@@ -129,7 +140,7 @@ func (r *initRequest) sayNext(cmd *cobra.Command, res setup.InitResult) {
 
 // startService is `init --start` for the package.
 func (r *initRequest) startService(cmd *cobra.Command, s *hostsetup.Service, cfg settings.Config) error {
-	if err := initService(cmd, s, cfg, r.InitOptions); err != nil {
+	if err := r.initService(cmd, s, cfg); err != nil {
 		return err
 	}
 	if !exists(r.AdminOut) || cli.Of(cmd).Machine() {
@@ -153,7 +164,14 @@ func initPairs(res setup.InitResult) cli.Pairs {
 	p.Add("pin of the system CA", "%s", res.Pin)
 	p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
 	p.Add("administrator", "%s, key and certificate in %s; csm renews it while you use it", res.Admin, res.AdminFile)
-	p.Add("recovery share", "%s: carry it away from this machine now", res.Recovery)
+	switch {
+	case res.Recovery != "":
+		p.Add("recovery share", "%s: carry it away from this machine now", res.Recovery)
+	case res.IsShareWaiting:
+		p.Add("recovery share", "waits on the controllers; on your own machine, run: csm key recovery download")
+	default:
+		p.Add("recovery share", "only you have it")
+	}
 	if res.KeyProtection != "" {
 		p.Add("keys of the CAs", "in %s; no backup of CSM holds them, so back them up there", res.KeyProtection)
 	}
@@ -176,7 +194,7 @@ func refuseSecondSystem(cfg settings.Config, opt setup.InitOptions) error {
 		return nil
 	}
 	return fault.New(fault.Conflict, "data-missing", "%s holds no controller, but %s is left from an earlier init", cfg.DataDir, opt.AdminOut).
-		Do("mount the controller's volume there, or restore a backup; for a new system, remove %s and %s", opt.AdminOut, opt.RecoveryOut)
+		Do("mount the controller's volume there, or restore a backup; for a new system, remove %s", strings.TrimSpace(opt.AdminOut+" "+opt.RecoveryOut))
 }
 
 func exists(path string) bool {

@@ -59,6 +59,7 @@ func joinCommand() *cobra.Command {
 
 func (r *joinRequest) run(cmd *cobra.Command) error {
 	g := cli.Of(cmd)
+	r.choices.FillsAll = true
 	cfg, service, err := prepareHost(cmd, r.choices, r.peers)
 	if err != nil {
 		return err

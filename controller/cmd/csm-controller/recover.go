@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/server/hostsetup"
 	"github.com/cassandra-security-manager/csm/controller/server/recovery"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -35,6 +36,9 @@ func recoverCommand() *cobra.Command {
 				return err
 			}
 			g := cli.Of(cmd)
+			if service := hostsetup.FindService(cmd.Context(), options(cmd).Path, cfg); service != nil {
+				return service.Repeat(cmd.Context(), g)
+			}
 			log, err := quiet(cfg.Log).Logger(g.Err)
 			if err != nil {
 				return err

@@ -30,7 +30,12 @@ func prepareHost(cmd *cobra.Command, choices hostsetup.Choices, peers []string) 
 	if err != nil {
 		return cfg, nil, err
 	}
-	return cfg, hostsetup.FindService(cmd.Context(), path, cfg), nil
+
+	service := hostsetup.FindService(cmd.Context(), path, cfg)
+	if service != nil {
+		service.PrefersFile = choices.Seal == "file"
+	}
+	return cfg, service, nil
 }
 
 // startCommand returns the command that starts the controller on this host.
@@ -68,10 +73,24 @@ func describeInstalled(cfg settings.Config) (res setup.InitResult, err error) {
 		APIAddress: cfg.APIAddress(), Fingerprint: hex.EncodeToString(key[:])}, err
 }
 
+func (r *initRequest) createAsService(cmd *cobra.Command, s *hostsetup.Service, args []string) (res setup.InitResult, err error) {
+	if err := r.chooseShare(cmd); err != nil {
+		return res, err
+	}
+	defer r.Share.Zero()
+
+	flags, share := r.passShare()
+	err = s.Run(cmd.Context(), cli.Of(cmd), share, &res, append(args, flags...)...)
+	return res, err
+}
+
 // initService creates the system as the package's user, and starts its service. After a failure, the same command does what is left.
-func initService(cmd *cobra.Command, s *hostsetup.Service, cfg settings.Config, opt setup.InitOptions) (err error) {
-	g, isNew := cli.Of(cmd), !setup.Installed(cfg)
-	outputs := [][2]string{{"admin-out", opt.AdminOut}, {"recovery-out", opt.RecoveryOut}}
+func (r *initRequest) initService(cmd *cobra.Command, s *hostsetup.Service, cfg settings.Config) (err error) {
+	g, opt, isNew := cli.Of(cmd), r.InitOptions, !setup.Installed(cfg)
+	outputs := [][2]string{{"admin-out", opt.AdminOut}}
+	if opt.RecoveryOut != "" {
+		outputs = append(outputs, [2]string{"recovery-out", opt.RecoveryOut})
+	}
 	if opt.Root == "subordinate" {
 		outputs = append(outputs, [2]string{"csr-out", opt.CSROut})
 	}
@@ -87,7 +106,7 @@ func initService(cmd *cobra.Command, s *hostsetup.Service, cfg settings.Config, 
 
 	var res setup.InitResult
 	if isNew {
-		err = s.Run(cmd.Context(), g, "", &res, args...)
+		res, err = r.createAsService(cmd, s, args)
 	} else {
 		res, err = describeInstalled(cfg)
 	}

@@ -50,6 +50,8 @@ func Feature(d Deps) feature.Feature {
 		Loops: []feature.Loop{d.replaceCompromisedLoop(),
 			{Name: "record stolen keys of nodes", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
 				Wake: []string{ledger.CompromiseSignal}, Run: d.recordThefts},
+			{Name: "end the join tokens of complete rings", AfterRestore: feature.Local, Leader: true, Every: 10 * time.Second,
+				Run: d.Joining.EndSpareTokens},
 			{Name: "tell what expires under a freeze", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
 				Run: d.Fleet.WatchFreezes}}}
 }

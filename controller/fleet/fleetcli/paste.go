@@ -11,8 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/internal/duration"
-	"github.com/cassandra-security-manager/csm/internal/shell"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -39,8 +37,7 @@ func (p *paste) flags(c *cobra.Command) {
 		"what the agent may do to Cassandra: edit, repair, restart or none (default: in a secured cluster, what its nodes allow)")
 	cli.CompleteFlag(c, "allow", "edit", "repair", "restart", "none")
 	f.StringVar(&p.conf, "config", defaultConfig, "cassandra.yaml on the node; without this flag the agent finds it")
-	f.BoolVar(&p.script, "script", false,
-		"print a shell script that writes agent.yaml, for old agents (default: only as a fallback, unless stdout is a terminal)")
+	f.BoolVar(&p.script, "script", false, "print a shell script that writes agent.yaml, in place of the command")
 	f.BoolVar(&p.windows, "windows", false, "print the command for a node that runs Windows")
 	c.PreRunE = func(*cobra.Command, []string) error {
 		if p.windows && p.script {
@@ -114,25 +111,12 @@ func (p paste) lines(s *cli.Session, node, token string, again bool) (string, er
 	if j.Node == "" {
 		return "# on each host, as root:\n" + shellCommand(j, token), nil
 	}
-	if !s.Cmd.Flags().Changed("script") && !ui.Terminal(s.Out) {
-		return p.withFallback(j, token), nil
-	}
 	return "# on the node, as root or as the user of Cassandra:\n" + shellCommand(j, token), nil
 }
 
 func shellCommand(j cli.AgentJoin, token string) string {
 	j.Token = token
 	return j.Script()
-}
-
-// withFallback is for programs, which may run it with an agent of any release, and before Cassandra is installed.
-func (p paste) withFallback(j cli.AgentJoin, token string) string {
-	usable := "csm-agent help join | grep -e --start >/dev/null"
-	if len(j.Allow) == 0 {
-		j.Cassandra = p.conf
-		usable += " && " + shell.Join("test", "-e", p.conf)
-	}
-	return "if " + usable + "; then\n" + shellCommand(j, token) + "else\n" + p.shellScript(j, token) + "fi\n"
 }
 
 func (p paste) shellScript(j cli.AgentJoin, token string) string {

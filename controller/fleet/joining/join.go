@@ -216,6 +216,11 @@ func redeemToken(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.
 		t.name, c.KeySha256, uid, incarnation+1, a.Now.UnixMilli(), how); err != nil {
 		return nil, err
 	}
+	if instance.Running {
+		if err := markForRunningRing(a, t); err != nil {
+			return nil, err
+		}
+	}
 	a.Touch(state.Updated, t.name)
 	// A suspension revokes the node's tokens, so this one was made later by a caller who may lift it.
 	if err := restriction.Suspension.Forget(a, t.node); err != nil {

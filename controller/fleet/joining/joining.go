@@ -43,7 +43,7 @@ func (j *Joining) newID() (string, error) { return fleet.NewID(j.rand) }
 
 // Module returns the commands of this package. Migrations 500 and 510 of package fleet create its tables.
 func Module() state.Module {
-	return state.Module{Name: "joining", Alterations: []state.Alteration{tokenLimit, networkTokens}, Commands: func(r *state.Registry) {
+	return state.Module{Name: "joining", Alterations: []state.Alteration{tokenLimit, networkTokens, runningRings}, Commands: func(r *state.Registry) {
 		state.Handle(r, applyCreateNodeToken)
 		registerNetworkTokens(r)
 		state.Handle(r, applyRevokeNodeToken)

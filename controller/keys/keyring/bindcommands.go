@@ -76,6 +76,9 @@ func setRegions(a *state.Apply, tenant string, regions []string, hadData bool) (
 	if err := checkRegions(controllers, before, next.Regions); err != nil {
 		return nil, err
 	}
+	if err := checkShareNeverStored(a); err != nil && len(next.Regions) > 0 {
+		return nil, err
+	}
 	var narrowed int64
 	if hadData && slices.ContainsFunc(controllers, func(c Controller) bool { return old.Allows(c.Region) && !next.Allows(c.Region) }) {
 		narrowed = a.Now.UnixMilli()

@@ -22,6 +22,7 @@ func Module(guards ...ShredGuard) state.Module {
 			{Number: SchemaRenewals, SQL: renewalSchema,
 				Opens: "custodians, and replacement of key encryption keys and of the recovery share"},
 			{Number: SchemaResidency, SQL: residencySchema, Opens: "binding tenants to regions"},
+			{Number: schemaShares, SQL: shareSchema, Opens: "a recovery share that waits on the controllers, and a host key outside the data folder"},
 		},
 		Alterations: []state.Alteration{
 			{Number: SchemaRewraps, Opens: "`csm key vault rewrap` for post-quantum keys"},
@@ -45,6 +46,8 @@ func Module(guards ...ShredGuard) state.Module {
 			state.HandleSince(r, SchemaRewraps, rewrapHeldKey)
 			state.HandleSince(r, SchemaResidency, shareDEKs)
 			state.HandleSince(r, SchemaResidency, retireDEK)
+			state.HandleSince(r, schemaShares, storeShare)
+			state.HandleSince(r, schemaShares, confirmShare)
 		},
 		TenantData: []state.TenantData{
 			{Tables: "keys key_protections deks dek_wraps tenant_bindings",
@@ -52,7 +55,7 @@ func Module(guards ...ShredGuard) state.Module {
 			{Tables: "keys", Protected: "Private keys of CAs, unless an HSM or Vault holds them",
 				Kept: "the shredding of the tenant's keys makes them unreadable"},
 		},
-		SystemTables: "keks custodians",
+		SystemTables: "keks custodians recovery_shares",
 	}
 }
 

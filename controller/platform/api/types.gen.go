@@ -1117,6 +1117,11 @@ type Condition struct {
 	Type     string         `json:"type"` // stable word; docs/reference/conditions.md lists them
 }
 
+type ConfirmRecoveryKeyRequest struct {
+	Reason  string `json:"reason,omitzero"`
+	Receipt []byte `json:"receipt"` // SHA-256 of the share's line, without white space
+}
+
 type ConfirmTOTPRequest struct {
 	Code  string `json:"code"`
 	Label string `json:"label,omitzero"`
@@ -1501,6 +1506,10 @@ type DoctorFinding struct {
 
 type DownloadBundleBody struct {
 	Version int `json:"version,omitzero"` // default: the newest version that works
+}
+
+type DownloadRecoveryKeyRequest struct {
+	Reason string `json:"reason,omitzero"`
 }
 
 type Drill struct {
@@ -2200,6 +2209,7 @@ type KEK struct {
 	SHA256     string    `json:"sha256"`              // fingerprint of its public key
 	State      string    `json:"state"`               // sealed: the controller runs and cannot use its keys; offline: the recovery share, which no controller holds (known values: open, sealed, offline)
 	StateTime  time.Time `json:"stateTime,omitzero"`  // sealed since
+	Waiting    bool      `json:"waiting,omitzero"`    // the recovery share waits on the controllers until a person proves its receipt
 }
 
 type Key struct {
@@ -3247,6 +3257,10 @@ type ReasonBody struct {
 
 type RecoveryCodes struct {
 	RecoveryCodes []string `json:"recoveryCodes,omitzero"` // left out if the user's earlier codes stay valid
+}
+
+type RecoveryShare struct {
+	Share string `json:"share,omitzero"` // one line; absent with validateOnly
 }
 
 type RedeemLoginLinkRequest struct {

@@ -45,5 +45,20 @@ func SaveContext(env func(string) string, c Context) (name string, isDefault boo
 	return c.Name, Pick(env("CSM_CONTEXT"), all.Current) == c.Name, all.save(path)
 }
 
+// SavedCertificate returns the certificate file of a stored context that names this server, or "".
+func SavedCertificate(env func(string) string, server string) string {
+	all, err := loadContexts(configPath(env))
+	if err != nil {
+		return ""
+	}
+
+	for _, c := range all.Contexts {
+		if c.Auth.Cert != "" && slices.Contains(c.Servers, server) {
+			return c.Auth.Cert
+		}
+	}
+	return ""
+}
+
 // Hash returns the value that --plan must have for this change.
 func (c Change) Hash() string { return c.hash() }

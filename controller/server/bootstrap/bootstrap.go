@@ -33,7 +33,7 @@ const (
 const retryEvery = 2 * time.Second
 
 type bootstrap struct {
-	first, configMap, secret, api, root, accountDir string
+	first, configMap, secret, sealSecret, api, root, accountDir string
 
 	cfg  settings.Config
 	kube *kubernetes
@@ -46,12 +46,13 @@ func Command(load func(*cobra.Command) (settings.Config, error)) *cobra.Command 
 	c := &cobra.Command{Use: "bootstrap", Short: "Create or join a system from a Kubernetes pod", Args: cobra.NoArgs,
 		Long: "The Helm chart runs bootstrap before each start. The controller that --first names creates the system, and stores the first\n" +
 			"administrator and the recovery share in a Secret. The others join with that administrator's credential.\n" +
-			"If the data folder holds a controller already, bootstrap needs neither Kubernetes nor another controller.",
+			"If the data folder holds a controller already, bootstrap only fetches its host key.",
 		Example: "  csm-controller bootstrap --first csm-0 --config-map csm-system --secret csm-admin --api csm:9640"}
 	f := c.Flags()
 	f.StringVar(&b.first, "first", "", "name of the controller that creates the system; empty if it exists elsewhere")
 	f.StringVar(&b.configMap, "config-map", "", "ConfigMap that records the system's pin")
 	f.StringVar(&b.secret, "secret", "", "Secret that holds the administrator's credential")
+	f.StringVar(&b.sealSecret, "seal-secret", "", "Secret that holds the host key of each controller")
 	f.StringVar(&b.api, "api", "", "address of the controllers' API, host:port")
 	f.StringVar(&b.root, "root", "lab", "first CA, as for init")
 	f.StringVar(&b.accountDir, "service-account-dir", "/var/run/secrets/kubernetes.io/serviceaccount", "folder with token, ca.crt and namespace")
@@ -74,7 +75,7 @@ func (b *bootstrap) run(ctx context.Context) (err error) {
 	if err := restrictModes(b.cfg.DataDir); err != nil {
 		return err
 	}
-	if b.installed() && !b.has(unpublishedDir) {
+	if b.installed() && !b.has(unpublishedDir) && !b.lacksHostKey() {
 		return nil
 	}
 	if b.kube, err = inCluster(b.accountDir); err != nil {
@@ -98,6 +99,11 @@ func (b *bootstrap) run(ctx context.Context) (err error) {
 }
 
 func (b *bootstrap) attempt(ctx context.Context) error {
+	if b.lacksHostKey() {
+		if err := b.fetchHostKey(ctx); err != nil {
+			return err
+		}
+	}
 	if b.installed() {
 		return b.publish(ctx)
 	}

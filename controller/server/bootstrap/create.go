@@ -81,10 +81,10 @@ func (b *bootstrap) publish(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := b.kube.apply(ctx, "Secret", b.secret, files); err != nil {
+		if err := b.kube.apply(ctx, "csm-controller", "Secret", b.secret, files); err != nil {
 			return err
 		}
-		if err := b.kube.apply(ctx, "ConfigMap", b.configMap, map[string]string{pinKey: identity.Pin(chain[len(chain)-1])}); err != nil {
+		if err := b.kube.apply(ctx, "csm-controller", "ConfigMap", b.configMap, map[string]string{pinKey: identity.Pin(chain[len(chain)-1])}); err != nil {
 			return err
 		}
 		b.log.Info("stored the administrator and the recovery share", "secret", b.secret)

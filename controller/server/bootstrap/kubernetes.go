@@ -51,9 +51,9 @@ func (k *kubernetes) secretValue(ctx context.Context, name, key string) (value [
 }
 
 // apply creates an object by server-side apply. Unlike a POST, that lets a Role limit creation to one name.
-func (k *kubernetes) apply(ctx context.Context, kind, name string, data any) error {
+func (k *kubernetes) apply(ctx context.Context, manager, kind, name string, data any) error {
 	object := map[string]any{"apiVersion": "v1", "kind": kind, "metadata": map[string]string{"name": name}, "data": data}
-	_, err := k.call(ctx, http.MethodPatch, strings.ToLower(kind)+"s/"+name+"?fieldManager=csm-controller", object, &struct{}{})
+	_, err := k.call(ctx, http.MethodPatch, strings.ToLower(kind)+"s/"+name+"?fieldManager="+manager, object, &struct{}{})
 	return err
 }
 
@@ -73,7 +73,7 @@ func (k *kubernetes) call(ctx context.Context, method, path string, body, result
 	var refusal struct{ Message string }
 	_ = json.Unmarshal(response, &refusal) // the status alone must do if a proxy answered
 	code := fault.Refused
-	if status >= 500 || status == http.StatusTooManyRequests {
+	if status >= 500 || status == http.StatusConflict || status == http.StatusTooManyRequests {
 		code = fault.Unavailable
 	}
 	return false, fault.New(code, "kubernetes-refused", "Kubernetes answered %s %s with status %d: %.300s", method, path, status, refusal.Message).

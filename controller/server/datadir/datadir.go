@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
@@ -20,7 +19,7 @@ import (
 //
 //	node.json    system and installation IDs; init and join write it last, so it marks a complete installation
 //	kek/         the key-encryption key, sealed
-//	identity/    the controller's key and certificate, the system bundle, and any cross-certificates;
+//	identity/    the controller's sealed key and its certificate, the system bundle, and any cross-certificates;
 //	             superseded.json if a recovery has stopped this controller
 //	raft/ snapshots/ state/   see controller/platform/consensus and controller/platform/state
 //	crls/        the newest signed revocation lists; a cache
@@ -40,23 +39,6 @@ type Installation struct {
 
 // TrustDomain returns the SPIFFE trust domain of the system.
 func (i Installation) TrustDomain() string { return i.SystemID + ".csm" }
-
-// RecoveryShare is where `init --cluster` writes the recovery share. It is outside the folder, so no copy of the folder holds it. The
-// service can see whether it is still there, but cannot read it.
-func (d Dir) RecoveryShare() string {
-	return filepath.Join(filepath.Dir(filepath.Clean(string(d))), ShareName)
-}
-
-// ShareName is the usual name of the recovery share's file.
-const ShareName = "csm-recovery.key"
-
-// SharePlaces are the paths at which init may have left the recovery share: also in the folder, and in the working directory.
-func (d Dir) SharePlaces() []string {
-	here, _ := filepath.Abs(ShareName) // without a working directory, there is no such file
-	places := []string{d.RecoveryShare(), d.Path(ShareName), here}
-	slices.Sort(places)
-	return slices.Compact(places)
-}
 
 // Path returns the path of a file in the folder.
 func (d Dir) Path(parts ...string) string {

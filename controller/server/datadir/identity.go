@@ -23,8 +23,7 @@ type Identity struct {
 func OpenIdentity(d Dir) (*Identity, error) {
 	key, err := d.ReadKey()
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Internal, "broken-installation", "the controller's key").
-			Do("remove this controller from the system and join it again")
+		return nil, err
 	}
 	chain, bundle, err := d.ReadChain()
 	if err != nil {

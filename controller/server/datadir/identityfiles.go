@@ -31,15 +31,6 @@ func KeyHash(pub crypto.PublicKey) ([32]byte, error) {
 	return sha256.Sum256(spki), nil
 }
 
-// WriteKey stores the controller's identity key.
-func (d Dir) WriteKey(key crypto.Signer) error {
-	der, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return err
-	}
-	return atomicfile.Replace(d.Path("identity", "key.pem"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600)
-}
-
 // WriteChain stores the controller's chain and the system bundle.
 func (d Dir) WriteChain(chain, bundle [][]byte) error {
 	return errors.Join(
@@ -73,27 +64,6 @@ func EncodePEM(ders [][]byte) []byte {
 		out = append(out, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
 	}
 	return out
-}
-
-// ReadKey reads the controller's identity key.
-func (d Dir) ReadKey() (crypto.Signer, error) {
-	b, err := os.ReadFile(d.Path("identity", "key.pem"))
-	if err != nil {
-		return nil, err
-	}
-	block, _ := pem.Decode(b)
-	if block == nil {
-		return nil, fault.New(fault.Internal, "broken-installation", "%s holds no key", d.Path("identity", "key.pem"))
-	}
-	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	signer, ok := key.(crypto.Signer)
-	if !ok {
-		return nil, fault.New(fault.Internal, "broken-installation", "%s holds a key that cannot sign", d.Path("identity", "key.pem"))
-	}
-	return signer, nil
 }
 
 // ReadChain reads the chain and the bundle from disk.

@@ -1,9 +1,7 @@
 package firstrun
 
 import (
-	"bufio"
 	"fmt"
-	"io"
 	"net"
 	"regexp"
 	"slices"
@@ -60,7 +58,7 @@ func (g *Guide) joinCommand(uses int) (string, error) {
 }
 
 // admitControllers invites the missing controllers, and returns the members once the wanted number of them runs.
-func (g *Guide) admitControllers(wanted int) ([]api.Controller, error) {
+func (g *Guide) admitControllers(wanted int, typed <-chan string) ([]api.Controller, error) {
 	all, err := g.listControllers()
 	if err != nil {
 		return nil, err
@@ -79,7 +77,7 @@ func (g *Guide) admitControllers(wanted int) ([]api.Controller, error) {
 	}
 	g.Say("This command waits for %d controllers. If you stop it, run it again to continue.", wanted)
 
-	w := waitingRoom{Guide: g, states: map[string]string{}, typed: readLines(g.In)}
+	w := waitingRoom{Guide: g, states: map[string]string{}, typed: typed}
 	for _, c := range members(all) {
 		w.states[c.UID] = stateJoined
 	}
@@ -130,7 +128,9 @@ func (w *waitingRoom) await(wanted int) ([]api.Controller, error) {
 
 		select {
 		case line := <-w.typed:
-			w.warn("no controller was approved", w.approve(line))
+			if line != "" {
+				w.warn("no controller was approved", w.approve(line))
+			}
 		case <-time.After(pollPause):
 		case <-ctx.Done():
 			return nil, ui.Exit(ui.ExitInterrupted)
@@ -196,23 +196,6 @@ func findPending(all []api.Controller, line string) (api.Controller, error) {
 	}
 	return api.Controller{}, fault.New(fault.Refused, "bad-fingerprint", "no waiting controller has this key").
 		Do("copy it again; if a stranger has asked to join, run `csm system remove NAME --reason ...`, and then this command again")
-}
-
-// readLines passes on what a person types, apart from empty lines. It returns nil if in is no terminal.
-func readLines(in io.Reader) <-chan string {
-	if !ui.Terminal(in) {
-		return nil
-	}
-
-	lines := make(chan string)
-	go func() { // a read of the terminal cannot be cancelled, so this ends with the process
-		for s := bufio.NewScanner(in); s.Scan(); {
-			if line := strings.TrimSpace(s.Text()); line != "" {
-				lines <- line
-			}
-		}
-	}()
-	return lines
 }
 
 // saveServers adds the other controllers to the context, so that csm survives the loss of this one.

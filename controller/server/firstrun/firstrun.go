@@ -65,9 +65,10 @@ func (g *Guide) awaitLeader(ctx context.Context) error {
 	}
 }
 
-// Run admits the other controllers, prepares the system for production, and prints the commands for the cluster.
-func (g *Guide) Run(o Options) error {
-	controllers, err := g.admitControllers(o.Controllers)
+// Run admits the other controllers, prepares the system for production, and prints the commands for the cluster. typed has the
+// lines from the terminal, and is nil without one.
+func (g *Guide) Run(o Options, typed <-chan string) error {
+	controllers, err := g.admitControllers(o.Controllers, typed)
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func (c *Choices) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&c.Region, "region", "", "region of this controller (for init, default: default); this flag, --name, --advertise and --seal write controller.yaml")
 	f.StringVar(&c.Name, "name", "", "name of this controller (default: the host name)")
 	f.StringVar(&c.Advertise, "advertise", "", "name or address at which others reach it (default: the host's address, if it has one only)")
-	f.StringVar(&c.Seal, "seal", "", "what encrypts its keys on disk: file (default) or systemd-credential")
+	f.StringVar(&c.Seal, "seal", "", "what encrypts its keys on disk: file or systemd-credential (default: the best that the host has)")
 }
 
 // Write puts the choices into the file at path, which keeps its other keys. It adds peers if the file names none.

@@ -28,6 +28,8 @@ import (
 type Service struct {
 	cfg  settings.Config
 	unit systemd.Unit
+	// PrefersFile keeps Run from making the host key a credential of systemd.
+	PrefersFile bool
 }
 
 // FindService returns nil unless root runs the command for the package's file, and another user owns the data folder.
@@ -36,39 +38,55 @@ func FindService(ctx context.Context, path string, cfg settings.Config) *Service
 		return nil
 	}
 	if unit := systemd.Show(ctx, settings.UnitName); unit.Loaded() && unit["User"] != "" {
-		return &Service{cfg, unit}
+		return &Service{cfg: cfg, unit: unit}
 	}
 	return nil
 }
 
-// Run runs this program as the service's user, and decodes the JSON that it prints.
+// Run runs init or join as the service's user, and decodes the JSON that it prints.
 func (s *Service) Run(ctx context.Context, g *cli.Global, stdin string, result any, args ...string) error {
+	if err := s.giveCredentials(ctx, g); err != nil {
+		return err
+	}
+
+	var out bytes.Buffer
+	if err := s.run(ctx, "/", strings.NewReader(stdin), &out, &relay{g: g}, append([]string{"-o", "json"}, args...)); err != nil {
+		return err
+	}
+
+	if err := json.Unmarshal(out.Bytes(), result); err != nil {
+		return fmt.Errorf("read the result of %s: %w", args[0], err)
+	}
+	return nil
+}
+
+// Repeat runs the present command line as the service's user, with the unit's credentials.
+func (s *Service) Repeat(ctx context.Context, g *cli.Global) error {
+	return s.run(ctx, "", g.In, g.Out, g.Err, os.Args[1:])
+}
+
+func (s *Service) run(ctx context.Context, dir string, in io.Reader, out, errOut io.Writer, args []string) error {
 	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find this program: %w", err)
 	}
-	credentials, err := s.openCredential(ctx)
+	credentials, err := s.openCredentials(ctx)
 	defer os.RemoveAll(credentials)
 	if err != nil {
 		return err
 	}
 
-	c := exec.CommandContext(ctx, "/sbin/runuser", append([]string{"-u", s.unit["User"], "--", program, "-o", "json"}, args...)...)
-	c.Dir, c.Stdin, c.Stderr = "/", strings.NewReader(stdin), &relay{g: g}
+	c := exec.CommandContext(ctx, "/sbin/runuser", append([]string{"-u", s.unit["User"], "--", program}, args...)...)
+	c.Dir, c.Stdin, c.Stdout, c.Stderr = dir, in, out, errOut
 	c.Cancel, c.WaitDelay = func() error { return c.Process.Signal(syscall.SIGTERM) }, 10*time.Second
-	if credentials != "" {
-		c.Env = append(os.Environ(), "CREDENTIALS_DIRECTORY="+credentials)
-	}
+	c.Env = append(os.Environ(), "CREDENTIALS_DIRECTORY="+credentials)
 
-	out, err := c.Output()
+	err = c.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() > 0 {
 		return cli.Exit(exit.ExitCode()) // it has printed why
 	}
-	if err == nil {
-		err = json.Unmarshal(out, result)
-	}
 	if err != nil {
-		return fmt.Errorf("run %s as %s: %w", args[0], s.unit["User"], err)
+		return fmt.Errorf("run csm-controller as %s: %w", s.unit["User"], err)
 	}
 	return nil
 }

@@ -147,7 +147,7 @@ func (w *World) newBase() server.Base {
 	w.must(os.Mkdir(dir.Path("identity"), 0o700))
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	w.must(err)
-	kek, err := keyring.CreateKEK(w.t.TempDir(), keyring.FileSealer{Path: filepath.Join(w.t.TempDir(), "master")})
+	kek, err := keyring.CreateKEK(w.t.TempDir(), cfg.HostKey())
 	w.must(err)
 	return server.Base{Config: cfg, Installation: datadir.Installation{SystemID: systemID, Name: cfg.Name},
 		Identity: &datadir.Identity{Dir: dir, Key: key}, KEK: kek, Simulator: &simulate.Simulator{},

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/hostkey"
 	"github.com/cassandra-security-manager/csm/controller/ops/keyspaceapi"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -193,8 +194,18 @@ func (c *Config) checkInstallation(p *config.Problems) {
 		p.Add("seal", "the key in data_dir is sealed by "+strings.Join(kek.Seals(), " and ")+", which the file does not name",
 			"keep the old seal, and name the new one in seal.also for one start")
 	case !slices.ContainsFunc(kinds, func(kind string) bool { return kind != "file" && kind != "passphrase" }):
-		if err := kek.OpenBy(kinds...); err != nil {
+		if err := kek.OpenBy(kinds...); isProblem(err) {
 			addFault(p, "seal", err)
+			return
 		}
 	}
+
+	if _, err := d.ReadKey(); isProblem(err) {
+		addFault(p, "data_dir", err)
+	}
+}
+
+// isProblem is false for a host key that only the unit gets.
+func isProblem(err error) bool {
+	return err != nil && !fault.HasReason(err, hostkey.ReasonNoCredential)
 }

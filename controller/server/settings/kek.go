@@ -13,6 +13,9 @@ import (
 
 // CreateKEK creates the key-encryption key in d, under the configured seals.
 func CreateKEK(d datadir.Dir, cfg Config) (*keyring.KEK, error) {
+	if err := cfg.checkNewKeyFile(); err != nil {
+		return nil, err
+	}
 	v, err := UseVault(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err

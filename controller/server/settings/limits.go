@@ -16,13 +16,14 @@ type Limits struct {
 	RequestsPerSecond int `yaml:"requests_per_second"`
 	// Certificates per hour for one node, identity or set of names, 10 to 1000000.
 	CertificatesPerHour int `yaml:"certificates_per_hour"`
-	// A controller whose state is older than this answers reads with status 503, except for the status and revocation lists.
+	// A controller whose state is older than this answers reads with status 503, except for diagnosis and revocation lists.
 	// At least 5s. With 0s, it answers at any age.
 	MaxReadAge time.Duration `yaml:"max_read_age"`
 }
 
 func defaultLimits() Limits {
-	return Limits{RequestsPerSecond: int(rest.DefaultLimits().PerSecond), CertificatesPerHour: issuance.DefaultHourlyCap}
+	return Limits{RequestsPerSecond: int(rest.DefaultLimits().PerSecond), CertificatesPerHour: issuance.DefaultHourlyCap,
+		MaxReadAge: 5 * time.Minute}
 }
 
 func (l Limits) check(p *config.Problems) {

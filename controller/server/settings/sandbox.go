@@ -28,7 +28,7 @@ func (c *Config) CheckSandbox(ctx context.Context, warnings *config.Problems) {
 	}
 
 	for _, s := range c.Seal.All() {
-		if _, err := os.Stat(s.Path); s.Type == "file" && err != nil { // the controller creates a missing key file
+		if _, err := os.Stat(s.Path); s.Type == "file" && !c.isHostKey(s) && err != nil { // the controller creates a missing key file
 			u.CheckWritable(warnings, "seal", filepath.Dir(s.Path))
 		}
 	}

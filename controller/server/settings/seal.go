@@ -3,9 +3,11 @@ package settings
 import (
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/hostkey"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
@@ -15,11 +17,11 @@ import (
 
 // SealConfig says what opens the key-encryption key.
 type SealConfig struct {
-	// `file`: a key file, which CSM makes. `passphrase`: a file that holds a passphrase. `systemd-credential`: a
+	// `file`: the host key, or the key file in `path`, which CSM makes. `passphrase`: a file that holds a passphrase. `systemd-credential`: a
 	// credential of the unit, at least 32 bytes. `vault`: a key of Vault's transit engine. `pkcs11`: a key in an HSM.
 	// `custodians`: people who hand in shares. `command`: a program, such as `csm-kms` for a cloud KMS.
 	Type string `yaml:"type"`
-	// The key file, or the file of the passphrase, mode 0600. `passphrase` needs it. Default: `kek/master.key` in `data_dir`.
+	// The key file, or the file of the passphrase, mode 0600. `passphrase` needs it.
 	// `command`: absolute path of the program.
 	Path string `yaml:"path"`
 	// `systemd-credential`: name of the credential in `LoadCredentialEncrypted=` of the unit. `vault`: name of the
@@ -47,7 +49,7 @@ func (c SealConfig) All() []FurtherSeal {
 
 // sealNeeds names the configuration key that each type of seal requires.
 var sealNeeds = map[string]struct{ key, example string }{
-	"file":                 {"path", "name a file outside of data_dir; it is made if it does not exist"},
+	"file":                 {},
 	"passphrase":           {"path", "name a file of mode 0600 that holds the passphrase"},
 	"systemd-credential":   {"name", "for example seal: {type: systemd-credential, name: csm-kek}"},
 	"vault":                {"name", "for example seal: {type: vault, name: csm-seal}"},
@@ -57,9 +59,6 @@ var sealNeeds = map[string]struct{ key, example string }{
 }
 
 func (c *Config) checkSeal(p *config.Problems) {
-	if c.Seal.Type == "file" && c.Seal.Path == "" {
-		c.Seal.Path = filepath.Join(c.DataDir, "kek", "master.key")
-	}
 	seen := map[string]bool{}
 	for i, s := range c.Seal.All() {
 		key := func(k string) string {
@@ -97,6 +96,30 @@ func (c *Config) checkSeal(p *config.Problems) {
 	}
 }
 
+// HostKey returns the secret that this controller keeps outside its data folder.
+func (c *Config) HostKey() hostkey.Key { return hostkey.Key{DataDir: c.DataDir} }
+
+// SealsWithHostKey reports whether the host key is one of the seals.
+func (c *Config) SealsWithHostKey() bool { return slices.ContainsFunc(c.Seal.All(), c.isHostKey) }
+
+func (c *Config) isHostKey(s FurtherSeal) bool {
+	return s.Type == "file" && (s.Path == "" || filepath.Clean(s.Path) == c.HostKey().InDataFolder())
+}
+
+// checkNewKeyFile refuses to create a seal's key file where it would be lost before the data that it opens.
+func (c *Config) checkNewKeyFile() error {
+	for _, s := range c.Seal.All() {
+		if _, err := os.Lstat(s.Path); s.Type != "file" || c.isHostKey(s) || err == nil {
+			continue
+		}
+		if !c.HostKey().Lasts(filepath.Dir(s.Path)) {
+			return fault.New(fault.Invalid, "bad-seal", "%s would be lost with this container, or at a reboot", s.Path).
+				Do("put seal.path on a disk or a named volume, or leave it out")
+		}
+	}
+	return nil
+}
+
 func (c *Config) sealToken(name string) *hsm.TokenConfig {
 	if i := slices.IndexFunc(c.HSM.Tokens, func(t hsm.TokenConfig) bool { return t.Name == name }); i >= 0 {
 		return &c.HSM.Tokens[i]
@@ -105,6 +128,10 @@ func (c *Config) sealToken(name string) *hsm.TokenConfig {
 }
 
 func (c *Config) sealer(s FurtherSeal, v *vault.Client, log *slog.Logger) (keyring.Sealer, error) {
+	if c.isHostKey(s) {
+		return c.HostKey(), nil
+	}
+
 	switch s.Type {
 	case "vault":
 		return v.Sealer(s.Name), nil

@@ -37,8 +37,11 @@ type InitOptions struct {
 	Admin    string
 	AdminOut string
 	// RecoveryOut is the file for the recovery share, which opens every key of the system if all controllers are lost.
-	// Store it away from the controllers.
-	RecoveryOut string
+	// Without it, the share waits in the state, unless IsShareReceived says that a person has it.
+	RecoveryOut     string
+	IsShareReceived bool
+	// Share is the recovery share. If it is empty, Init makes one.
+	Share keyring.Secret
 	// Root selects the first CA. "lab" creates a root and an issuer for this region, with keys sealed in the state.
 	// "subordinate" creates a key for this region's issuer and writes a request for an external CA to CSROut. "offline"
 	// and "none" create neither; see Authorities.Request.
@@ -52,6 +55,8 @@ type InitOptions struct {
 	Signatures string
 }
 
+func (o InitOptions) isShareWaiting() bool { return o.RecoveryOut == "" && !o.IsShareReceived }
+
 // InitResult describes what Init created.
 type InitResult struct {
 	SystemID   string `json:"systemId"`
@@ -60,8 +65,10 @@ type InitResult struct {
 	Admin      string `json:"admin"`
 	AdminFile  string `json:"adminFile"`
 	Recovery   string `json:"recoveryFile"`
-	Root       string `json:"root,omitempty"`
-	Issuer     string `json:"issuer,omitempty"`
+	// IsShareWaiting is true if no person has the recovery share yet.
+	IsShareWaiting bool   `json:"recoveryShareWaits,omitempty"`
+	Root           string `json:"root,omitempty"`
+	Issuer         string `json:"issuer,omitempty"`
 	// Request is the file of the request for this region's issuer.
 	Request     string `json:"requestFile,omitempty"`
 	APIAddress  string `json:"apiAddress"`
@@ -112,7 +119,7 @@ func Init(ctx context.Context, cfg settings.Config, opt InitOptions, log *slog.L
 		return res, err
 	}
 	for _, f := range files {
-		if err := localadmin.RefuseExisting(f); err != nil {
+		if err := localadmin.RefuseExisting(f); f != "" && err != nil {
 			return res, err
 		}
 	}
@@ -218,7 +225,7 @@ func (b *creator) run(ctx context.Context) (res InitResult, err error) {
 		return res, err
 	}
 	res = InitResult{SystemID: b.in.SystemID, Controller: b.in.Name, Admin: b.opt.Admin, AdminFile: b.opt.AdminOut,
-		Recovery: b.opt.RecoveryOut, APIAddress: b.cfg.APIAddress(), KeyProtection: string(b.protection)}
+		Recovery: b.opt.RecoveryOut, IsShareWaiting: b.opt.isShareWaiting(), APIAddress: b.cfg.APIAddress(), KeyProtection: string(b.protection)}
 	fingerprint, err := datadir.KeyHash(b.id.Key.Public())
 	if err != nil {
 		return res, err
@@ -237,19 +244,38 @@ func (b *creator) run(ctx context.Context) (res InitResult, err error) {
 }
 
 // keys makes the data encryption key and the recovery share, then the system CA.
-func (b *creator) keys(ctx context.Context, dom *domain.Domain) error {
-	public, share, err := keyring.NewRecovery()
+func (b *creator) keys(ctx context.Context, dom *domain.Domain) (err error) {
+	share := b.opt.Share
+	if share.Len() == 0 {
+		if _, share, err = keyring.NewRecovery(); err != nil {
+			return err
+		}
+	}
+	defer share.Zero()
+	recovery, err := keyring.OpenRecovery(share)
 	if err != nil {
 		return err
 	}
-	defer share.Zero()
-	if err := b.journal.WriteOutput(b.opt.RecoveryOut, append(share.Reveal(), '\n'), 0o600); err != nil {
-		return fault.Wrap(err, fault.Invalid, "recovery-file", "cannot write %s", b.opt.RecoveryOut).
-			Do("choose another place with --recovery-out")
+
+	if b.opt.RecoveryOut != "" {
+		if err := b.journal.WriteOutput(b.opt.RecoveryOut, append(share.Reveal(), '\n'), 0o600); err != nil {
+			return fault.Wrap(err, fault.Invalid, "recovery-file", "cannot write %s", b.opt.RecoveryOut).
+				Do("choose another place with --recovery-out")
+		}
 	}
-	if err := dom.Keyring.Initialise(ctx, genesis, public); err != nil {
+	if err := dom.Keyring.Initialise(ctx, genesis, recovery.Public()); err != nil {
 		return err
 	}
+
+	if b.opt.isShareWaiting() {
+		err = dom.Keyring.StoreShare(ctx, share, genesis)
+	} else {
+		err = dom.Keyring.RecordReceipt(ctx, recovery.Public(), genesis, "")
+	}
+	if err != nil {
+		return err
+	}
+
 	_, err = dom.Authorities.GenesisIn(ctx, b.protection, b.in.SystemID, genesis)
 	return err
 }

@@ -20,6 +20,9 @@ fi
 
 systemd-sysusers csm-controller.conf
 [ -e /var/lib/csm ] || install -d -o csm -g csm -m 0700 /var/lib/csm
+[ -e /var/lib/csm-seal ] || install -d -o csm -g csm -m 0700 /var/lib/csm-seal
+# If the controller can read a share that was never carried away, all controllers keep it sealed until a person has it.
+[ ! -f /var/lib/csm-recovery.key ] || chown -h csm /var/lib/csm-recovery.key
 # Where backups go unless the schedule says otherwise. A disk that is mounted there keeps its owner and mode.
 [ -e /var/backups ] || install -d -m 0755 /var/backups
 [ -e /var/backups/csm ] || install -d -o csm -g csm -m 0700 /var/backups/csm

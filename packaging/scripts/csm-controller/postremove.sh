@@ -5,7 +5,9 @@ set -e
 case "${1:-}" in
   purge)
     rm -f /etc/systemd/system/multi-user.target.wants/csm-controller.service
-    rm -rf /var/lib/csm /etc/csm/controller.yaml
+    rm -rf /var/lib/csm /etc/csm/controller.yaml /var/lib/csm-seal/host.key /etc/csm/csm-host.cred
+    rm -f /etc/systemd/system/csm-controller.service.d/seal.conf
+    rmdir /var/lib/csm-seal 2>/dev/null || : # it may hold a recovery share
     echo "csm-controller: /var/lib/csm is gone, with this controller's copy of the state and of the sealed keys. The other controllers,"
     echo "csm-controller: backups and recovery share have theirs. If it was a member: csm system remove NAME"
     ;;

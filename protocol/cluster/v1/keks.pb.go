@@ -500,6 +500,105 @@ func (x *ReplaceRecoveryKey) GetPublic() []byte {
 	return nil
 }
 
+// StoreRecoveryShare keeps a recovery share on all controllers until a person has it.
+type StoreRecoveryShare struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Public []byte                 `protobuf:"bytes,1,opt,name=public,proto3" json:"public,omitempty"`
+	// The share, sealed by the system's data encryption key.
+	Sealed        []byte `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreRecoveryShare) Reset() {
+	*x = StoreRecoveryShare{}
+	mi := &file_cluster_v1_keks_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoreRecoveryShare) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoreRecoveryShare) ProtoMessage() {}
+
+func (x *StoreRecoveryShare) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_keks_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoreRecoveryShare.ProtoReflect.Descriptor instead.
+func (*StoreRecoveryShare) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_keks_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *StoreRecoveryShare) GetPublic() []byte {
+	if x != nil {
+		return x.Public
+	}
+	return nil
+}
+
+func (x *StoreRecoveryShare) GetSealed() []byte {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
+}
+
+// ConfirmRecoveryShare records that a person has a recovery share, and deletes the stored copy.
+type ConfirmRecoveryShare struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Public        []byte                 `protobuf:"bytes,1,opt,name=public,proto3" json:"public,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmRecoveryShare) Reset() {
+	*x = ConfirmRecoveryShare{}
+	mi := &file_cluster_v1_keks_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmRecoveryShare) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmRecoveryShare) ProtoMessage() {}
+
+func (x *ConfirmRecoveryShare) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_keks_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmRecoveryShare.ProtoReflect.Descriptor instead.
+func (*ConfirmRecoveryShare) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_keks_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ConfirmRecoveryShare) GetPublic() []byte {
+	if x != nil {
+		return x.Public
+	}
+	return nil
+}
+
 // RewrapDeks encrypts data encryption keys to the next public key of a recipient, in place of the previous one.
 type RewrapDeks struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -513,7 +612,7 @@ type RewrapDeks struct {
 
 func (x *RewrapDeks) Reset() {
 	*x = RewrapDeks{}
-	mi := &file_cluster_v1_keks_proto_msgTypes[7]
+	mi := &file_cluster_v1_keks_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +624,7 @@ func (x *RewrapDeks) String() string {
 func (*RewrapDeks) ProtoMessage() {}
 
 func (x *RewrapDeks) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_keks_proto_msgTypes[7]
+	mi := &file_cluster_v1_keks_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,7 +637,7 @@ func (x *RewrapDeks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapDeks.ProtoReflect.Descriptor instead.
 func (*RewrapDeks) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_keks_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_keks_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RewrapDeks) GetRecipient() string {
@@ -572,7 +671,7 @@ type RewrapDeksReply struct {
 
 func (x *RewrapDeksReply) Reset() {
 	*x = RewrapDeksReply{}
-	mi := &file_cluster_v1_keks_proto_msgTypes[8]
+	mi := &file_cluster_v1_keks_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -584,7 +683,7 @@ func (x *RewrapDeksReply) String() string {
 func (*RewrapDeksReply) ProtoMessage() {}
 
 func (x *RewrapDeksReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_keks_proto_msgTypes[8]
+	mi := &file_cluster_v1_keks_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -597,7 +696,7 @@ func (x *RewrapDeksReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapDeksReply.ProtoReflect.Descriptor instead.
 func (*RewrapDeksReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_keks_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_keks_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RewrapDeksReply) GetLeft() uint32 {
@@ -650,6 +749,11 @@ const file_cluster_v1_keks_proto_rawDesc = "" +
 	"\x0eAskKekRotation\x12*\n" +
 	"\vcontrollers\x18\x01 \x03(\tB\b\xea\xe0\x18\x04\b?\x10@R\vcontrollers\"5\n" +
 	"\x12ReplaceRecoveryKey\x12\x1f\n" +
+	"\x06public\x18\x01 \x01(\fB\a\xea\xe0\x18\x03\b\x80\bR\x06public\"V\n" +
+	"\x12StoreRecoveryShare\x12\x1f\n" +
+	"\x06public\x18\x01 \x01(\fB\a\xea\xe0\x18\x03\b\x80\bR\x06public\x12\x1f\n" +
+	"\x06sealed\x18\x02 \x01(\fB\a\xea\xe0\x18\x03\b\x80\x10R\x06sealed\"7\n" +
+	"\x14ConfirmRecoveryShare\x12\x1f\n" +
 	"\x06public\x18\x01 \x01(\fB\a\xea\xe0\x18\x03\b\x80\bR\x06public\"\x8f\x01\n" +
 	"\n" +
 	"RewrapDeks\x12%\n" +
@@ -673,28 +777,30 @@ func file_cluster_v1_keks_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_keks_proto_rawDescData
 }
 
-var file_cluster_v1_keks_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_cluster_v1_keks_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_cluster_v1_keks_proto_goTypes = []any{
-	(*GiveShareRequest)(nil),   // 0: csm.cluster.v1.GiveShareRequest
-	(*GiveShareResponse)(nil),  // 1: csm.cluster.v1.GiveShareResponse
-	(*SetCustodians)(nil),      // 2: csm.cluster.v1.SetCustodians
-	(*GiveCustodianShare)(nil), // 3: csm.cluster.v1.GiveCustodianShare
-	(*ReportKek)(nil),          // 4: csm.cluster.v1.ReportKek
-	(*AskKekRotation)(nil),     // 5: csm.cluster.v1.AskKekRotation
-	(*ReplaceRecoveryKey)(nil), // 6: csm.cluster.v1.ReplaceRecoveryKey
-	(*RewrapDeks)(nil),         // 7: csm.cluster.v1.RewrapDeks
-	(*RewrapDeksReply)(nil),    // 8: csm.cluster.v1.RewrapDeksReply
-	(*DekWrap)(nil),            // 9: csm.cluster.v1.DekWrap
+	(*GiveShareRequest)(nil),     // 0: csm.cluster.v1.GiveShareRequest
+	(*GiveShareResponse)(nil),    // 1: csm.cluster.v1.GiveShareResponse
+	(*SetCustodians)(nil),        // 2: csm.cluster.v1.SetCustodians
+	(*GiveCustodianShare)(nil),   // 3: csm.cluster.v1.GiveCustodianShare
+	(*ReportKek)(nil),            // 4: csm.cluster.v1.ReportKek
+	(*AskKekRotation)(nil),       // 5: csm.cluster.v1.AskKekRotation
+	(*ReplaceRecoveryKey)(nil),   // 6: csm.cluster.v1.ReplaceRecoveryKey
+	(*StoreRecoveryShare)(nil),   // 7: csm.cluster.v1.StoreRecoveryShare
+	(*ConfirmRecoveryShare)(nil), // 8: csm.cluster.v1.ConfirmRecoveryShare
+	(*RewrapDeks)(nil),           // 9: csm.cluster.v1.RewrapDeks
+	(*RewrapDeksReply)(nil),      // 10: csm.cluster.v1.RewrapDeksReply
+	(*DekWrap)(nil),              // 11: csm.cluster.v1.DekWrap
 }
 var file_cluster_v1_keks_proto_depIdxs = []int32{
-	9, // 0: csm.cluster.v1.RewrapDeks.wraps:type_name -> csm.cluster.v1.DekWrap
-	0, // 1: csm.cluster.v1.UnsealService.GiveShare:input_type -> csm.cluster.v1.GiveShareRequest
-	1, // 2: csm.cluster.v1.UnsealService.GiveShare:output_type -> csm.cluster.v1.GiveShareResponse
-	2, // [2:3] is the sub-list for method output_type
-	1, // [1:2] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	11, // 0: csm.cluster.v1.RewrapDeks.wraps:type_name -> csm.cluster.v1.DekWrap
+	0,  // 1: csm.cluster.v1.UnsealService.GiveShare:input_type -> csm.cluster.v1.GiveShareRequest
+	1,  // 2: csm.cluster.v1.UnsealService.GiveShare:output_type -> csm.cluster.v1.GiveShareResponse
+	2,  // [2:3] is the sub-list for method output_type
+	1,  // [1:2] is the sub-list for method input_type
+	1,  // [1:1] is the sub-list for extension type_name
+	1,  // [1:1] is the sub-list for extension extendee
+	0,  // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_keks_proto_init() }
@@ -709,7 +815,7 @@ func file_cluster_v1_keks_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_keks_proto_rawDesc), len(file_cluster_v1_keks_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -93,7 +93,7 @@ var ownWords = map[string]string{
 	"csm key hsm bench":      "--for",
 	"csm key hsm profile":    "check",
 	"csm key kek":            "rotate",
-	"csm key recovery":       "check replace",
+	"csm key recovery":       "check download replace",
 	"csm key vault":          "rewrap",
 	"csm node":               "cycle-links freeze join-request moves push rejoin remove replace set-names suspend unfreeze",
 	"csm node push":          "add install-agent remove settings setup teardown",
@@ -131,7 +131,7 @@ const otherFlags = `
 	abandon-missing action actor admin admin-out agent-config alert algorithm alias all allow allow-client allow-node-names allow-own
 	allow-unrevocable allow-weak allow-withheld alternative anchors any-source api api-key-file app approval-ttl approvers archive-after
 	as ask at audience automatic backup bake bearer-file before-start bind blackout budget build bundle by-rack ca ca-file
-	add advertise internode join-peers manifest name no-wait seal
+	add advertise internode join-peers manifest name no-wait seal seal-secret share-on-stdin
 	ca-pin canary cassandra cassandra-name cert certificate chain challenge chart checkpoint claim client-cert-file
 	client-key-file cluster code columns config config-map consistent context controller controllers cql-password-file cql-port
 	cql-user cqlsh cqlshrc critical crl cross csr csr-out csv data data-dir datacenter days deep delay delta description disallow

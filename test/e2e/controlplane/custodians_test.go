@@ -117,7 +117,6 @@ func (w world) openTogether(ada person) {
 		c.Kill()
 	}
 	for _, c := range w.Controllers {
-		w.must(os.Remove(filepath.Join(c.Data(), "kek", "master.key")))
 		w.must(c.Start())
 	}
 	w.must(w.Ready(t.Context()))

@@ -32,7 +32,7 @@ func TestWhatFollowsSetupUnderSystemd(t *testing.T) {
 	printed := first.do(create)
 	join := regexp.MustCompile(`echo 'csmc_.*`).FindString(printed)
 
-	// The second has the default seal. Its join is interrupted, and continues with another token.
+	// The second has a key file. Its join is interrupted, and continues with another token.
 	first.do(approval.FindString(second.do(join + " --seal file --no-wait")))
 	again, _, _ := strings.Cut(first.do("csm system join-command"), "# then here")
 	second.do(again)
@@ -41,7 +41,8 @@ func TestWhatFollowsSetupUnderSystemd(t *testing.T) {
 	hosts[2].do(join)
 	first.awaitVoters()
 
-	first.do(create + " && test ! -e /var/lib/csm/kek/master.key && test -s csm-recovery.key")
+	first.do(create + " && test ! -e /var/lib/csm/kek/master.key && csm key recovery download --yes")
+	second.do("test -s /var/lib/csm-seal/host.key && test ! -e /etc/csm/csm-host.cred")
 	hosts[2].do(join)
 
 	first.do("csm cluster create prod-eu --ca root")

@@ -17,7 +17,9 @@ import (
 
 // installer is a reader of docs/start/setup.md. Apart from the first command, the reader pastes only what was printed.
 type installer struct {
-	t *testing.T
+	// share is the recovery share that init has shown.
+	share string
+	t     *testing.T
 	// folder holds the programs if they are not in PATH.
 	folder      string
 	controllers []site
@@ -122,6 +124,11 @@ func (r *installer) follow() {
 	first := r.controllers[0].openConsole()
 	first.paste(r.next(r.folder + r.left[0]))
 
+	r.share = first.await(`^csm-recovery-1:\S+`)
+	first.await(`Type the last 8 characters`)
+	first.paste(r.share[len(r.share)-8:])
+	first.await(`recovery share: +only you have it`)
+
 	join := first.await(`^echo 'csmc_.*\n`)
 	for i, s := range r.controllers[1:] {
 		r.admit(first, s, strings.Replace(strings.TrimSpace(join), "--region default", "--region "+r.regions[i], 1))
@@ -180,12 +187,29 @@ print([i["region"] for i in json.load(sys.stdin)["issuers"] if i["kind"] == "iss
 	}
 
 	c.paste(r.folder + "csm doctor")
-	c.await(`(?s)Production still lacks:.*recovery share still lies on csm1.*no channel.*backups stay on`)
+	c.await(`(?s)Production still lacks:.*no channel.*backups stay on`)
 	c.succeeds()
 
-	// Another controller must know of the share too.
-	viaThird := csm + "doctor --server https://" + address(3) + ":9640 2>&1 | grep -c 'recovery share'"
-	first.until(viaThird, is("1"))
-	first.do("rm /var/lib/csm-recovery.key")
-	first.until(viaThird, is("0"))
+	first.do("echo " + r.share + " | " + r.folder + "csm key recovery check -")
+	r.checkHostKey()
+}
+
+// checkHostKey starts a copy of the data folder. With the package, systemd holds the key, and root can still plan a recovery.
+func (r *installer) checkHostKey() {
+	last := r.controllers[2]
+	out, err := last.try("cp -a /var/lib/csm /root/stolen && chown -R root: /root/stolen && CSM_DATA_DIR=/root/stolen timeout 20 " +
+		r.folder + "csm-controller run")
+	if err == nil || !strings.Contains(out, "host key") {
+		r.t.Errorf("a copy of the data folder: got %v, %s, want a refusal for lack of the host key", err, out)
+	}
+	if r.folder != "" {
+		return
+	}
+
+	r.controllers[0].until("unset CSM_CONFIG; csm key kek list | grep -c systemd-credential", is("3"))
+	last.do("test ! -e /var/lib/csm-seal/host.key && runuser -u csm -- csm-controller config check")
+	for _, s := range r.controllers {
+		s.do("systemctl stop csm-controller")
+	}
+	last.do("csm-controller recover --dry-run")
 }

@@ -119,7 +119,7 @@ func (s system) listAcrossTenants() {
 }
 
 func (s system) open(c *controllers.Controller) (secrets.Opened, error) {
-	return secrets.Open(s.t.Context(), c.Data(), c.Name, keyring.SealConfig{Type: "file", Path: filepath.Join(c.Data(), "kek", "master.key")})
+	return secrets.Open(s.t.Context(), c.Data(), c.Name, keyring.SealConfig{Type: "file", Path: filepath.Join(c.Data()+"-seal", "host.key")})
 }
 
 // keysAtHome returns all private keys, and those data keys that the controllers outside cannot unwrap.

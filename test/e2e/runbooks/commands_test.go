@@ -74,7 +74,9 @@ func TestEveryCommandOfARunbookExistsWithItsFlags(t *testing.T) {
 			case "csm-agent":
 				root = agent.Root()
 			case "csm-controller":
-				t.Errorf("%s: %s: root is refused: write `cd /var/lib/csm && runuser -u csm -- csm-controller ...`", book, line)
+				if words[1] != "recover" { // it changes to the service's user by itself
+					t.Errorf("%s: %s: root is refused: write `cd /var/lib/csm && runuser -u csm -- csm-controller ...`", book, line)
+				}
 				continue
 			default:
 				continue

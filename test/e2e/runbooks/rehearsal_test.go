@@ -232,7 +232,10 @@ func (o operator) controllerCommands() {
 	tried := 0
 	for book, lines := range commands(o.t) {
 		for _, line := range lines {
-			_, args, ok := strings.Cut(line, "runuser -u csm -- csm-controller ")
+			args, ok := strings.CutPrefix(line, "csm-controller ")
+			if !ok {
+				_, args, ok = strings.Cut(line, "runuser -u csm -- csm-controller ")
+			}
 			if !ok {
 				continue
 			}

@@ -12,9 +12,9 @@ type exception struct{ secret, place, why string }
 
 var exceptions = []exception{
 	{"passphrase of ", "file passphrase", "seal.path names it"},
-	{"master key of ", "file OWN/data/kek/master.key", "seal.path names it; without a path it lies here"},
+	{"master key of ", "file OWN/master.key", "seal.path names it"},
+	{"host key of ", "file OWN/data-seal/host.key", "it lies beside the data folder"},
 	{"credential of ", "file credentials/", "systemd gives it to the unit"},
-	{"TLS key of ", "file OWN/data/identity/key.pem", "the controller's identity; it opens nothing that is sealed"},
 	{"key of administrator ", "file OWN.pem", "init and admin add write it for this person"},
 	{"recovery share", "file recovery.key", "init writes it, to be taken away"},
 	{"join token of ", "file OWN/join.token", "an administrator puts it there for the first start"},

@@ -3,6 +3,7 @@
 package secrets
 
 import (
+	"crypto/ecdsa"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
@@ -95,8 +97,7 @@ func (w *world) learn(bob string) {
 	}
 	for i, c := range w.Controllers {
 		w.opened(i)
-		k, err := KeyOfPEM(filepath.Join(c.Data(), "identity", "key.pem"))
-		w.key("TLS key of "+c.Name, k, err)
+		w.identityOf(c)
 		if i > 0 {
 			w.encoded("join token of "+c.Name, w.read(filepath.Join(w.Dir, c.Name, "join.token")))
 		}
@@ -160,6 +161,15 @@ func (w *world) restore() {
 		w.t.Fatalf("%v\n%s", err, out)
 	}
 	w.opened(2)
-	k, err := KeyOfPEM(filepath.Join(c.Data(), "identity", "key.pem"))
-	w.key("TLS key of "+c.Name, k, err)
+	w.identityOf(c)
+}
+
+func (w *world) identityOf(c *controllers.Controller) {
+	w.t.Helper()
+	key, err := datadir.Dir(c.Data()).ReadKey()
+	w.must(err)
+
+	raw, err := key.(*ecdsa.PrivateKey).Bytes()
+	w.key("TLS key of "+c.Name, raw, err)
+	w.key("host key of "+c.Name, w.read(filepath.Join(c.Data()+"-seal", "host.key")), nil)
 }

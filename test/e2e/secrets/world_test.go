@@ -58,7 +58,7 @@ func start(t *testing.T) *world {
 
 	t.Setenv("CREDENTIALS_DIRECTORY", filepath.Join(dir, "credentials"))
 	w.seals = []keyring.SealConfig{{Type: "passphrase", Path: filepath.Join(dir, "passphrase")},
-		{Type: "file", Path: filepath.Join(dir, "csm2", "data", "kek", "master.key")}, {Type: "systemd-credential", Name: credential}}
+		{Type: "file", Path: filepath.Join(dir, "csm2", "master.key")}, {Type: "systemd-credential", Name: credential}}
 	phrase := w.random("passphrase of csm1")
 	w.write(w.seals[0].Path, phrase+"\n")
 	w.write(filepath.Join(dir, "credentials", credential), w.random("credential of csm3"))

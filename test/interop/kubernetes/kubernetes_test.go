@@ -52,7 +52,7 @@ func (s *scenario) installControllers(t *testing.T) {
 	}
 	s.logIn(t)
 	s.awaitThreeVoters(t)
-	if out := s.Run(t, "find node/volumes -name recovery.key -o -name admin.pem -o -name join.token"); out != "" {
+	if out := s.Run(t, "find node/volumes -name recovery.key -o -name admin.pem -o -name join.token -o -name master.key -o -name 'host*.key'"); out != "" {
 		t.Errorf("secrets stay on the volumes:\n%s", out)
 	}
 }

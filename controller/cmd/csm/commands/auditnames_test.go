@@ -130,5 +130,5 @@ func TestTheJoinCommandOfATenantsOperatorNamesTheControllers(t *testing.T) {
 	t.Parallel()
 	ada := newUser(t)
 	olga := ada.holding("olga", "operator", ada.w.Cluster("prod"))
-	olga.prints(0, "cluster join-command prod/n2 --ip 127.0.1.2", "controllers: ["+ada.w.Config.AgentsAddress()+"]")
+	olga.prints(0, "cluster join-command prod/n2 --ip 127.0.1.2", "--controllers "+ada.w.Config.AgentsAddress())
 }

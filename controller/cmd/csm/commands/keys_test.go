@@ -7,8 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func TestASecretIsSplitAndJoinedOffline(t *testing.T) {
@@ -36,6 +38,25 @@ func TestTheKeysThatProtectAllOthersAreReplaced(t *testing.T) {
 	u.prints(0, "certificate issue --ca root --csr "+u.requestFile("app.example"), "BEGIN CERTIFICATE")
 }
 
+func TestAShareWaitsUntilItsReceiptIsProved(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	public, share, err := keyring.NewRecovery()
+	u.must(err)
+	u.must(u.w.Keyring.ReplaceRecovery(t.Context(), public, "test", ""))
+	u.must(u.w.Keyring.StoreShare(t.Context(), share, "test"))
+
+	u.prints(0, "key recovery download --out ~/saved.key --yes", "saved.key")
+	u.prints(2, "key recovery download --out ~/saved.key --yes", "cannot write")
+	if err := u.w.Keyring.ConfirmShare(t.Context(), make([]byte, 32), "test", "", false); !fault.HasReason(err, "wrong-recovery-share") {
+		t.Errorf("a wrong receipt: got %v, want a refusal", err)
+	}
+
+	u.prints(0, "key recovery check ~/saved.key", "have deleted their copy")
+	u.must(u.w.Keyring.StoreFoundShare(t.Context(), share))
+	u.prints(4, "key recovery download --out ~/again.key --yes", "a person has received it")
+}
+
 func TestTwoCustodiansUnsealAController(t *testing.T) {
 	t.Parallel()
 	ada := startController(t, "seal: {type: file, also: [{type: custodians}]}")
@@ -45,7 +66,6 @@ func TestTwoCustodiansUnsealAController(t *testing.T) {
 	ada.prints(0, "key custodians get", "2 of 3")
 	ada.stop()
 	ada.config.Seal = settings.SealConfig{Type: "custodians"}
-	ada.must(os.Remove(ada.path("data/kek/master.key")))
 	ada.start()
 	ada.awaits("system unseal --share ~/share-1.txt", "1 of 2")
 	ada.prints(0, "system unseal --share ~/share-3.txt --cert ~/bob.pem --key ~/bob.pem", "2 of 2")

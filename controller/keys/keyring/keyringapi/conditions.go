@@ -2,6 +2,8 @@ package keyringapi
 
 import (
 	"context"
+	"errors"
+	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -31,5 +33,7 @@ func (d Deps) conditions(ctx context.Context) (out []health.Condition, err error
 		}
 		out = append(out, c.From(s.SealedSince))
 	}
-	return append(out, d.sealConditions()...), err
+
+	share, shareErr := d.shareConditions(ctx)
+	return slices.Concat(out, d.sealConditions(), share), errors.Join(err, shareErr)
 }

@@ -24,17 +24,18 @@ type KEK struct {
 	Have       int       `json:"have" doc:"shares that custodians have given since it is sealed"`
 	Need       int       `json:"need" doc:"shares that open it"`
 	Problem    string    `json:"problem,omitempty"`
+	Waiting    bool      `json:"waiting,omitempty" doc:"the recovery share waits on the controllers until a person proves its receipt"`
 	Rotating   bool      `json:"rotating" doc:"it is being replaced"`
 	RotateTime time.Time `json:"rotateTime,omitzero" doc:"when it was last replaced"`
 }
 
-func kekOf(s keyring.KEKStatus) KEK {
+func kekOf(s keyring.KEKStatus, isShareWaiting bool) KEK {
 	v := KEK{Name: keyring.KEKs + s.Name, State: "open", StateTime: s.SealedSince, SHA256: keyring.Fingerprint(s.Public),
 		Seals: append([]string{}, s.Seals...), Custodians: s.Custodians,
 		Have: s.Have, Need: s.Need, Problem: s.Problem, Rotating: !s.Asked.IsZero(), RotateTime: s.Renewed}
 	switch {
 	case s.Name == keyring.RecoveryRecipient:
-		v.State = "offline"
+		v.State, v.Waiting = "offline", isShareWaiting
 	case !s.SealedSince.IsZero():
 		v.State = "sealed"
 	}
@@ -71,8 +72,13 @@ func (s *api) registerKEKs() {
 			if err != nil {
 				return nil, err
 			}
+			since, err := s.Keyring.UnreceivedSince(ctx)
+			if err != nil {
+				return nil, err
+			}
+			view := func(k keyring.KEKStatus) KEK { return kekOf(k, !since.IsZero()) }
 			name := func(k keyring.KEKStatus) string { return k.Name }
-			return rest.Paged(ctx, s.API, in.List, kekOf, func(token string) ([]keyring.KEKStatus, string, error) {
+			return rest.Paged(ctx, s.API, in.List, view, func(token string) ([]keyring.KEKStatus, string, error) {
 				page, next := rest.SlicePage(all, name, in.Size(), token)
 				return page, next, nil
 			})

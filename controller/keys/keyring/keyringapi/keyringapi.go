@@ -41,11 +41,12 @@ func Feature(d Deps) feature.Feature {
 			s := &api{a, d}
 			s.registerDataKeys()
 			s.registerKEKs()
+			s.registerShare()
 			s.registerCustodians()
 			s.registerPlans()
 		}}
 	f.Jobs = []jobs.Kind{d.rotationJob()}
-	f.Events = []events.Type{keyring.EventBind}
+	f.Events = []events.Type{keyring.EventBind, eventDownload}
 	f.Loops = []feature.Loop{{Name: "settle the keys of bound tenants", AfterRestore: feature.Local, Every: 10 * time.Second,
 		Rest: 50 * time.Millisecond,
 		Wake: []string{keyring.BindingsChanged, keyring.DEKs, keyring.KEKs, resource.Controller("")}, Run: d.Keyring.SettleBindings},

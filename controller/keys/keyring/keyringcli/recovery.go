@@ -19,11 +19,54 @@ import (
 const recoveryName = "system/keks/recovery"
 
 func recovery(a *cli.App) *cobra.Command {
-	return cli.Group("recovery", "The recovery share, which opens the system without any controller", recoveryCheck(a), recoveryReplace(a))
+	return cli.Group("recovery", "The recovery share, which opens the system without any controller",
+		recoveryDownload(a), recoveryCheck(a), recoveryReplace(a))
+}
+
+func recoveryDownload(a *cli.App) *cobra.Command {
+	var out string
+	c := &cobra.Command{Use: "download", Short: "Save the recovery share that waits on the controllers", Args: cobra.NoArgs,
+		Long:    "The controllers keep their sealed copy until `csm key recovery check` proves that you have yours.",
+		Example: "  csm key recovery download --out csm-recovery.key"}
+	c.Flags().StringVar(&out, "out", "csm-recovery.key", "file for the share")
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		request := op.DownloadRecoveryKey(api.DownloadRecoveryKeyRequest{Reason: s.Reason})
+		if err := cli.ConfirmRequest(s, request); err != nil {
+			return err
+		}
+		answer, _, err := cli.Send(s, request)
+		if err != nil || s.DryRun {
+			return err
+		}
+
+		if err := atomicfile.Create(out, []byte(answer.Share+"\n"), 0o600); err != nil {
+			return fault.Wrap(err, fault.Invalid, "recovery-file", "cannot write %s", out).Do("choose another place with --out")
+		}
+		return s.Print(ui.View{Object: map[string]any{"file": out}, Text: "the recovery share is in " + out + "\n",
+			Note: "next: lock it up away from the controllers, and run `csm key recovery check FILE` on that copy"})
+	})
+}
+
+// confirmReceipt lets the controllers delete their copy. A caller who may only read can still check a share.
+func confirmReceipt(s *cli.Session, share *pair.Pair) (note string, err error) {
+	receipt, err := share.Receipt()
+	if err != nil {
+		return "", err
+	}
+
+	_, _, err = cli.Send(s, op.ConfirmRecoveryKey(api.ConfirmRecoveryKeyRequest{Receipt: receipt, Reason: s.Reason}))
+	switch {
+	case fault.Is(err, fault.Refused):
+		return "the controllers keep their copy: " + fault.From(err).Message, nil
+	case err != nil, s.DryRun:
+		return "", err
+	}
+	return "the controllers have deleted their copy: keep yours safe, away from them", nil
 }
 
 func recoveryCheck(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "check FILE", Short: "Check that a recovery share opens this system; the share stays on this machine",
+		Long: "If the share still waits on the controllers, this proves its receipt, and they delete their copy.",
 		Args: cobra.ExactArgs(1), Example: "  csm key recovery check csm-recovery.key"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		line, err := s.ReadInput(args[0])
@@ -40,9 +83,17 @@ func recoveryCheck(a *cli.App) *cobra.Command {
 			return err
 		}
 		for _, k := range items {
-			if k.Name == recoveryName && k.SHA256 == pair.Fingerprint(p.Public()) {
-				return s.Print(ui.View{Object: map[string]any{"opens": true}, Text: "this share opens the system\n"})
+			if k.Name != recoveryName || k.SHA256 != pair.Fingerprint(p.Public()) {
+				continue
 			}
+
+			view := ui.View{Object: map[string]any{"opens": true}, Text: "this share opens the system\n"}
+			if k.Waiting {
+				if view.Note, err = confirmReceipt(s, p); err != nil {
+					return err
+				}
+			}
+			return s.Print(view)
 		}
 		return fault.New(fault.Refused, "wrong-recovery-share", "this share does not open the system as it is now").
 			Do("look for the newest share; this one, %.16s, opens the backups that name it in `csm backup list`",

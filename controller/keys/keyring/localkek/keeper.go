@@ -52,6 +52,8 @@ type Keeper struct {
 	Logger     *slog.Logger
 	// Outside lists the kinds of seal that may be unreachable at startup, such as Vault and HSMs. Keeper retries them.
 	Outside []string
+	// FilePlace, if set, returns the kind to report for the seal "file", whose key may be a credential of systemd.
+	FilePlace func() string
 	// refused is the error with which an outside seal refused to open. There is no retry after that, because an HSM locks
 	// after a few wrong PINs.
 	refused error
@@ -298,7 +300,7 @@ func (k *Keeper) yieldLeadership(ctx context.Context) {
 
 // reportStatus records the key's status in the state if it has changed.
 func (k *Keeper) reportStatus(ctx context.Context, actor, reason string, problem error) error {
-	now := &clusterv1.ReportKek{Controller: k.Controller, Seals: k.KEK.Seals(), Sealed: k.KEK.Sealed()}
+	now := &clusterv1.ReportKek{Controller: k.Controller, Seals: k.reportedSeals(), Sealed: k.KEK.Sealed()}
 	now.Custodians = k.KEK.Set()
 	if c, ok := k.KEK.Custodians(); ok && now.Sealed {
 		now.Have, now.Need = uint32(k.shares.Have(k.Clock.Now())), uint32(c.Need)
@@ -328,6 +330,14 @@ func (k *Keeper) reportStatus(ctx context.Context, actor, reason string, problem
 	}
 	_, err = k.Quorum.Propose(ctx, state.Proposal{Command: now, Actor: actor, Reason: reason})
 	return err
+}
+
+func (k *Keeper) reportedSeals() []string {
+	seals := k.KEK.Seals()
+	if i := slices.Index(seals, keyring.FileSealer{}.Kind()); i >= 0 && k.FilePlace != nil {
+		seals[i] = k.FilePlace()
+	}
+	return seals
 }
 
 // auditReason returns the audit reason for a report that no operator caused.

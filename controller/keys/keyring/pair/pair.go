@@ -144,6 +144,15 @@ func (p *Pair) Share() ([]byte, error) {
 	return base64.RawURLEncoding.AppendEncode([]byte(sharePrefix), private), nil
 }
 
+// Receipt returns the SHA-256 of the share's line. It proves that its sender has the share, and does not reveal it.
+func (p *Pair) Receipt() ([]byte, error) {
+	line, err := p.Share()
+	defer clear(line)
+
+	sum := sha256.Sum256(line)
+	return sum[:], err
+}
+
 // ParseShare reads the line of a recovery share.
 func ParseShare(line []byte) (*Pair, error) {
 	text, ok := bytes.CutPrefix(bytes.TrimSpace(line), []byte(sharePrefix))

@@ -17,6 +17,7 @@ var (
 	// ShareOnHost is reported by the controller that sees the file.
 	ShareOnHost = defineLack("recovery-share-on-host", health.Controller, "The recovery share still lies on a controller.")
 
+	shareWaits     = defineLack("recovery-share-waits", health.System, "The recovery share waits on the controllers until a person has it.")
 	noChannel      = defineLack("no-channel", health.System, "No channel would tell a person of a fault of the controllers, or each one is failing.")
 	backupsOnHost  = defineLack("backups-on-host", health.System, "Backups go to the controllers' own disks.")
 	noIssuer       = defineLack("no-regional-issuer", health.System, "A region has controllers, but no issuing CA of its own.")
@@ -34,6 +35,8 @@ type Production struct {
 	// Unserved are the regions of controllers in which no CA issues. Authority is the ID of one that issues elsewhere.
 	Unserved  []string
 	Authority string
+	// IsShareWaiting is true until a person has proved the receipt of the recovery share.
+	IsShareWaiting bool
 	// Shares are conditions of the kind ShareOnHost.
 	Shares []health.Condition
 }
@@ -48,6 +51,10 @@ func JudgeShare(controller, path string) health.Condition {
 func (p Production) Lacks() (out []Finding) {
 	add := func(c health.Condition) { out = append(out, findingOf(c, "system")) }
 
+	if p.IsShareWaiting {
+		add(shareWaits.On("system", "no person has the recovery share yet; if all controllers are lost, no backup opens").
+			Fix("on your own machine, run {}; then check the saved copy as it says", "csm key recovery download"))
+	}
 	for _, c := range p.Shares {
 		add(c)
 	}

@@ -32,6 +32,10 @@ func (d Deps) productionLacks(ctx context.Context, members []consensus.MemberSta
 		p.IsUnpaged = !isPaged
 	}
 
+	if since, _ := d.Keyring.UnreceivedSince(ctx); !since.IsZero() {
+		p.IsShareWaiting = true
+	}
+
 	target, _ := d.BackupTarget(ctx)
 	mounts, _ := os.ReadFile("/proc/self/mounts") // unlike statfs, this never waits for a dead server
 	if folder, isFolder := strings.CutPrefix(target.To, "file://"); isFolder && !isOnNetwork(folder, string(mounts)) {
@@ -54,12 +58,10 @@ func unservedRegions(members []consensus.MemberStatus, issuers []authority.Issue
 	return regions
 }
 
-// shareConditions looks for the recovery share where init writes it. The package's service cannot see into home folders.
+// shareConditions reports the files of shares on this host. The package's service cannot see into home folders.
 func (d Deps) shareConditions() (out []health.Condition) {
-	for _, path := range d.SharePlaces {
-		if _, err := os.Lstat(path); err == nil {
-			out = append(out, doctor.JudgeShare(d.Env.Controller, path))
-		}
+	for _, path := range d.FindShares() {
+		out = append(out, doctor.JudgeShare(d.Env.Controller, path))
 	}
 	return out
 }

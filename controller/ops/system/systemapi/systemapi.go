@@ -40,8 +40,8 @@ type Deps struct {
 	BackupTarget func(ctx context.Context) (backup.Target, error)
 	// SigningIssuers returns the issuing CAs that sign now.
 	SigningIssuers func(ctx context.Context) ([]authority.Issuer, error)
-	// SharePlaces are the files on this host that may be the recovery share.
-	SharePlaces []string
+	// FindShares returns the files of recovery shares on this host.
+	FindShares func() []string
 	// Stopping reports whether this controller is shutting down, which makes it unready.
 	Stopping func() bool
 	// Identity returns the certificate that this controller presents.

@@ -43,14 +43,6 @@ const joinCommands = `# On the new controller, as root. It needs a region, from 
 csm system approve %s --fingerprint FINGERPRINT
 `
 
-// withFallback is for programs, which may run it with a controller of any release. Earlier ones take their peers from controller.yaml.
-const withFallback = `if csm-controller help join | grep -e --start >/dev/null; then
-%s
-else
-(umask 077; echo '%s' > /etc/csm/join.token) && chown csm: /etc/csm/join.token
-cd /var/lib/csm && runuser -u csm -- csm-controller join --pin %s --token-file /etc/csm/join.token && systemctl start csm-controller
-fi`
-
 func systemToken(a *cli.App) *cobra.Command {
 	var ttl time.Duration
 	var body api.CreateControllerJoinTokenRequest
@@ -80,9 +72,6 @@ func systemToken(a *cli.App) *cobra.Command {
 			flags = append(flags, "--region", cli.DefaultRegion)
 		}
 		join := cli.ControllerJoin("csm-controller", joinPeers(st), t.CAPin, t.Token, flags...)
-		if !ui.Terminal(s.Out) {
-			join = fmt.Sprintf(withFallback, join, t.Token, t.CAPin)
-		}
 		return s.Print(ui.View{Object: raw, Text: fmt.Sprintf(joinCommands, join, cli.Pick(body.Controller, "NAME"))})
 	})
 }

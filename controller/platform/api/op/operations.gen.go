@@ -518,6 +518,16 @@ func ListKeks() Request[Page[api.KEK]] {
 	return request[Page[api.KEK]]("GET", target{path: "system/keks"}, nil, nil)
 }
 
+// ConfirmRecoveryKey: Prove the receipt of the recovery share that waits. The controllers then delete their copy.
+func ConfirmRecoveryKey(body api.ConfirmRecoveryKeyRequest) Request[Empty] {
+	return request[Empty]("POST", target{path: "system/keks/recovery:confirm"}, body, nil)
+}
+
+// DownloadRecoveryKey: Get the recovery share, while it waits on the controllers for a person.
+func DownloadRecoveryKey(body api.DownloadRecoveryKeyRequest) Request[api.RecoveryShare] {
+	return request[api.RecoveryShare]("POST", target{path: "system/keks/recovery:download"}, body, nil)
+}
+
 // ReplaceRecoveryKey: Replace the recovery share. Only the public half of the new one is sent.
 func ReplaceRecoveryKey(body api.ReplaceRecoveryKeyRequest) Request[Empty] {
 	return request[Empty]("POST", target{path: "system/keks/recovery:replace"}, body, nil)

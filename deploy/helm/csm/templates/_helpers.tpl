@@ -48,6 +48,7 @@ env:
   {{- end }}
 volumeMounts:
   - {name: data, mountPath: /var/lib/csm}
+  - {name: seal, mountPath: /var/lib/csm-seal}
   - {name: config, mountPath: /etc/csm, readOnly: true}
   - {name: tmp, mountPath: /tmp}
   {{- range .Values.extraVolumeMounts }}

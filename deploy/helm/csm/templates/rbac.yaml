@@ -14,7 +14,7 @@ metadata:
   labels: {{- include "csm.labels" . | nindent 4 }}
 rules:
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ .Release.Name }}-system], verbs: [get, create, patch]}
-  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ .Release.Name }}-admin], verbs: [get, create, patch]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ .Release.Name }}-admin, {{ .Release.Name }}-seal], verbs: [get, create, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

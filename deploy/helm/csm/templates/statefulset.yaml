@@ -62,6 +62,7 @@ spec:
             - --first={{ if not .Values.join }}{{ .Release.Name }}-0{{ end }}
             - --config-map={{ .Release.Name }}-system
             - --secret={{ .Release.Name }}-admin
+            - --seal-secret={{ .Release.Name }}-seal
             - --api={{ .Values.join | default (printf "%s.%s" .Release.Name (include "csm.domain" .)) }}:9640
             - --root={{ .Values.root }}
             - --service-account-dir=/var/run/csm
@@ -87,6 +88,9 @@ spec:
           configMap: {name: {{ .Release.Name }}-config}
         - name: tmp
           emptyDir: {}
+        # The init container copies the host key from its Secret to here, so that no volume holds it.
+        - name: seal
+          emptyDir: {medium: Memory, sizeLimit: 1Mi}
         - name: service-account
           projected:
             sources:

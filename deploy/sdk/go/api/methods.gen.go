@@ -489,6 +489,16 @@ func (m Methods) ListKeks(ctx context.Context, opts ...option.Option) iter.Seq2[
 	return callPages[KEK](ctx, m, "GET", "/v1/system/keks", nil, opts)
 }
 
+// ConfirmRecoveryKey: Prove the receipt of the recovery share that waits. The controllers then delete their copy.
+func (m Methods) ConfirmRecoveryKey(ctx context.Context, body ConfirmRecoveryKeyRequest, opts ...option.Option) error {
+	return callEmpty(ctx, m, "POST", "/v1/system/keks/recovery:confirm", body, opts)
+}
+
+// DownloadRecoveryKey: Get the recovery share, while it waits on the controllers for a person.
+func (m Methods) DownloadRecoveryKey(ctx context.Context, body DownloadRecoveryKeyRequest, opts ...option.Option) (*RecoveryShare, error) {
+	return callJSON[RecoveryShare](ctx, m, "POST", "/v1/system/keks/recovery:download", body, opts)
+}
+
 // ReplaceRecoveryKey: Replace the recovery share. Only the public half of the new one is sent.
 func (m Methods) ReplaceRecoveryKey(ctx context.Context, body ReplaceRecoveryKeyRequest, opts ...option.Option) error {
 	return callEmpty(ctx, m, "POST", "/v1/system/keks/recovery:replace", body, opts)
