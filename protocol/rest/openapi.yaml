@@ -5075,6 +5075,8 @@ components:
         receipt:
           contentEncoding: base64
           description: SHA-256 of the share's line, without white space
+          examples:
+            - 47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=
           maxLength: 64
           type: string
       required:
@@ -26452,6 +26454,8 @@ paths:
       requestBody:
         content:
           application/json:
+            example:
+              receipt: 47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=
             schema:
               $ref: '#/components/schemas/ConfirmRecoveryKeyRequest'
         required: true

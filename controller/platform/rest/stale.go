@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"time"
@@ -21,19 +22,46 @@ var AnsweredAtAnyAge = []string{
 
 // reportAge sets the header CSM-Age, and refuses a read of a state that is older than the limit.
 func (s *API) reportAge(r *http.Request, w http.ResponseWriter, operationID string) error {
+	isLimited := s.Limits.ReadAge > 0 && needsRecentState(r, operationID)
+	if isLimited {
+		if err := s.awaitFirstLeader(r.Context()); err != nil {
+			return err
+		}
+	}
+
 	age := s.Quorum.Age()
 	if RequestOf(r.Context()).unconfirmed.Load() == nil { // the quorum has just confirmed the state
 		age = 0
 	}
 	w.Header().Set(HeaderAge, staleness.Format(age))
 
-	if r.Method != http.MethodGet || slices.Contains(AnsweredAtAnyAge, operationID) {
-		return nil
-	}
-	if sub, ok := r.Context().Value(subscriptionKey{}).(*subscription); ok && sub.namesOnly() {
+	if !isLimited {
 		return nil
 	}
 	return s.checkAge(age)
+}
+
+func needsRecentState(r *http.Request, operationID string) bool {
+	if r.Method != http.MethodGet || slices.Contains(AnsweredAtAnyAge, operationID) {
+		return false
+	}
+	sub, ok := r.Context().Value(subscriptionKey{}).(*subscription)
+	return !ok || !sub.namesOnly()
+}
+
+// awaitFirstLeader keeps a controller that has just started from refusing reads during an ordinary election.
+func (s *API) awaitFirstLeader(ctx context.Context) error {
+	u := RequestOf(ctx).unconfirmed.Load()
+	if u == nil || s.Quorum.Age() != staleness.Unknown {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, staleness.OldAfter)
+	defer cancel()
+	if s.catchUp(ctx) == nil {
+		return s.authorizeAgain(u)
+	}
+	return nil
 }
 
 func (s *API) checkAge(age time.Duration) error {

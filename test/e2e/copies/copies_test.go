@@ -16,10 +16,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
-	"github.com/cassandra-security-manager/csm/test/harness/released"
 )
 
 type system struct {
@@ -120,7 +120,7 @@ func TestANewSystemKeepsItsShareSealedUntilAPersonHasIt(t *testing.T) {
 	s.await("tenant bind default --regions eu --reason contract --yes", "replace it first")
 	s.await("key recovery download --yes --out saved.key", "saved.key")
 	s.await("doctor", waits)
-	s.await("audit search --type recovery-key.download", "recovery-key.download")
+	s.await("audit search", "recovery-key.download")
 
 	s.await("key recovery check saved.key", "have deleted their copy")
 	s.await("key recovery download --yes --out again.key", "a person has received it")

@@ -49,7 +49,7 @@ func (s *api) registerShare() {
 		func(ctx context.Context, in *struct {
 			rest.Created
 			Body struct {
-				Receipt []byte `json:"receipt" maxLength:"64" doc:"SHA-256 of the share's line, without white space"`
+				Receipt []byte `json:"receipt" maxLength:"64" example:"47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=" doc:"SHA-256 of the share's line, without white space"`
 				Reason  string `json:"reason,omitempty" maxLength:"1024"`
 			}
 		}) (*struct{}, error) {

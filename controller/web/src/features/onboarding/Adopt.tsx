@@ -1,6 +1,6 @@
 import { Group, Text } from '@mantine/core'
 import type { Schemas } from '@/api'
-import { api, call, useRead } from '@/api'
+import { api, call, Problem, useRead } from '@/api'
 import { Secure } from '@/features/migrations/StartMigration'
 import { useCan } from '@/session/permissions'
 import { someOf } from '@/text/format'
@@ -16,12 +16,23 @@ import { lacksFiles, missingNames } from './stage'
 
 type Missing = ReturnType<typeof missingNames>
 
+/** Each report of the agent changes the node's ETag too, so a conflict is tried again. */
+async function addNames(node: string, added: string[], attemptsLeft = 5): Promise<void> {
+  const { names, etag } = await call(api.getNode, node)
+  const all = new Set([...(names.ips ?? []), ...(names.dns ?? []), ...added])
+  try {
+    await call(api.setNodeNames, node, { body: splitNames([...all]), headers: { 'If-Match': etag } })
+  } catch (error) {
+    const isConflict = error instanceof Problem && error.reason === 'etag'
+    if (!isConflict || attemptsLeft === 1) throw error
+    await addNames(node, added, attemptsLeft - 1)
+  }
+}
+
 export function KeepNames({ cluster, missing }: { cluster: string; missing: Missing }) {
   async function run(_: Values, planned: Missing) {
     const { failed } = await forEach(planned, async ({ node, added }) => {
-      const { names, etag } = await call(api.getNode, node.name)
-      const all = new Set([...(names.ips ?? []), ...(names.dns ?? []), ...added])
-      await call(api.setNodeNames, node.name, { body: splitNames([...all]), headers: { 'If-Match': etag } })
+      await addNames(node.name, added)
       // The agent has refused a first certificate without these names. A renewal ends its back-off.
       if (node.agent.mode === 'manage' && lacksFiles(node))
         await call(api.renewNode, node.name, { body: { reason: 'names added' } })
