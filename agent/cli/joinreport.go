@@ -36,7 +36,11 @@ func showHost(g *cli.Global, h *setup.Host) {
 			line("truststore", "%s", cmp.Or(s.TruststorePath, "relative path"))
 		}
 	}
-	line("store folders", "%s", strings.Join(h.StoreFolders(), ", "))
+	folders := in.StoreFolders()[:1] // new stores go into the first
+	if len(i.Stores) > 0 {
+		folders = h.StoreFolders()
+	}
+	line("store folders", "%s", strings.Join(folders, ", "))
 	line("agent.yaml", "%s", h.Path())
 	line("agent", "runs as %s, state in %s", h.Account.Name, h.Config.StateDir)
 	line("mode", "%s: %s", h.Config.Mode, modeMeanings[h.Config.Mode])

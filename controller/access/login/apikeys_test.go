@@ -31,8 +31,8 @@ func (f *fixture) with(change func(*login.Config)) *login.Service {
 	return f.Controller(c)
 }
 
-func limitPrograms(c *login.Config) { c.LimitPrograms = true }
-func shortenKeys(c *login.Config)   { c.MaxAPIKeyLifetime = 100 * day }
+func freePrograms(c *login.Config) { c.LimitPrograms = false }
+func shortenKeys(c *login.Config)  { c.MaxAPIKeyLifetime = 100 * day }
 
 // retrying gives all proposals one ID, as the repeated requests of a client have.
 type retrying struct{ state.Log }
@@ -50,13 +50,13 @@ func (f *fixture) retrying() *login.Service {
 
 func TestWithLimitProgramsNothingOutlivesTheProgramThatCreatesIt(t *testing.T) {
 	f := newFixture(t)
-	limited, program, now := f.with(limitPrograms), f.as(rest.ByAPIKey, time.Hour), f.Log.Clock.Now()
+	limited, program, now := f.Service, f.as(rest.ByAPIKey, time.Hour), f.Log.Clock.Now()
 	for name, c := range map[string]struct{ got, want time.Time }{
-		"a person's":         {limited.CapExpiry(f.as(rest.ByPassword, time.Hour), now.Add(day)), now.Add(day)},
-		"a short one":        {limited.CapExpiry(program, now.Add(time.Minute)), now.Add(time.Minute)},
-		"a long one":         {limited.CapExpiry(program, now.Add(day)), now.Add(time.Hour)},
-		"an endless one":     {limited.CapExpiry(program, time.Time{}), now.Add(time.Hour)},
-		"without the switch": {f.CapExpiry(program, now.Add(day)), now.Add(day)},
+		"a person's":        {limited.CapExpiry(f.as(rest.ByPassword, time.Hour), now.Add(day)), now.Add(day)},
+		"a short one":       {limited.CapExpiry(program, now.Add(time.Minute)), now.Add(time.Minute)},
+		"a long one":        {limited.CapExpiry(program, now.Add(day)), now.Add(time.Hour)},
+		"an endless one":    {limited.CapExpiry(program, time.Time{}), now.Add(time.Hour)},
+		"without the limit": {f.with(freePrograms).CapExpiry(program, now.Add(day)), now.Add(day)},
 	} {
 		if !c.got.Equal(c.want) {
 			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
@@ -71,11 +71,11 @@ func TestWithLimitProgramsNothingOutlivesTheProgramThatCreatesIt(t *testing.T) {
 	f.refused("not-allowed")(limited.CapToken(f.as(rest.ByAPIKey, time.Second), day))
 }
 
-func TestAPipelinesRoutineTokenCausesNoWarning(t *testing.T) {
+func TestWithoutTheLimitAPipelinesRoutineTokenCausesNoWarning(t *testing.T) {
 	f := newFixture(t)
 	api := rest.New(rest.Deps{State: f.Env.Store}, func(a *rest.API) {
 		a.HandlePublic("/token", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-			f.ok(f.CapToken(a.OnBehalfOf(r.Context(), &rest.Principal{Method: rest.ByAPIKey}, "", ""), day))
+			f.ok(f.with(freePrograms).CapToken(a.OnBehalfOf(r.Context(), &rest.Principal{Method: rest.ByAPIKey}, "", ""), day))
 		}))
 	})
 
@@ -96,9 +96,9 @@ func TestOnlyAGatewaysKeyWithoutALifetimeRenews(t *testing.T) {
 	}
 
 	for name, c := range map[string]struct{ got, want bool }{
-		"by a program":             {renews(program, f.Service, gatewayKey, 0), true},
-		"by a person, with limits": {renews(person, f.with(limitPrograms), gatewayKey, 0), true},
-		"by a limited program":     {renews(program, f.with(limitPrograms), gatewayKey, 0), false},
+		"by a program":             {renews(program, f.with(freePrograms), gatewayKey, 0), true},
+		"by a person, with limits": {renews(person, f.Service, gatewayKey, 0), true},
+		"by a limited program":     {renews(program, f.Service, gatewayKey, 0), false},
 		"with a lifetime":          {renews(person, f.Service, gatewayKey, day), false},
 		"with all permissions":     {renews(person, f.Service, login.APIKey{User: "ada"}, 0), false},
 		"with shortened keys":      {renews(person, f.with(shortenKeys), gatewayKey, 0), false},

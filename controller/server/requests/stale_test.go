@@ -24,6 +24,17 @@ func TestReadsEndAtTheLimitButTheStatusDoesNot(t *testing.T) {
 	w.Quorum.SetAge(30 * time.Second)
 	c.ok(http.StatusOK, c.get(clustersPath))
 
+	// A read waits for the election that follows a start.
+	w.Quorum.SetAge(staleness.Unknown)
+	c.ok(http.StatusOK, c.get(clustersPath))
+
+	w.Quorum.SetAge(31 * time.Second)
+	current := c.ok(http.StatusOK, c.get(clustersPath+"?consistency=linearizable"))
+	if got, want := current.header.Get(rest.HeaderAge), "0.000"; got != want {
+		t.Errorf("age of a linearizable read: got %q, want %q", got, want)
+	}
+
+	w.Quorum.Lose()
 	for _, age := range []time.Duration{31 * time.Second, staleness.Unknown} {
 		w.Quorum.SetAge(age)
 		for _, path := range []string{clustersPath, clustersPath + "?watch=true"} {
@@ -32,14 +43,8 @@ func TestReadsEndAtTheLimitButTheStatusDoesNot(t *testing.T) {
 				t.Errorf("age of %s: got %q, want %q", path, got, want)
 			}
 		}
-
-		current := c.ok(http.StatusOK, c.get(clustersPath+"?consistency=linearizable"))
-		if got, want := current.header.Get(rest.HeaderAge), "0.000"; got != want {
-			t.Errorf("age of a linearizable read: got %q, want %q", got, want)
-		}
 	}
 
-	w.Quorum.Lose()
 	for _, path := range []string{"/livez", "/v1/version", "/v1/whoami", "/v1/system", "/v1/system/controllers", "/v1/system/regions",
 		"/v1/system/keks", "/v1/tenants/default/diagnosis"} {
 		c.ok(http.StatusOK, c.get(path))

@@ -32,9 +32,12 @@ func (s *api) checkMayActAs(ctx context.Context, id string) error {
 
 // checkSetsPasswords guards passwords, which have neither limits nor an expiry. A login link leads to one.
 func (s *api) checkSetsPasswords(ctx context.Context) error {
+	if err := rest.RefuseLimited(ctx); err != nil {
+		return err
+	}
 	if rest.PrincipalOf(ctx).IsProgram() && s.logins.Config().LimitPrograms {
-		return fault.New(fault.Refused, "person-needed", "login.limit_programs is set, so only a person can do this").
+		return fault.New(fault.Refused, "person-needed", "only a person can do this (login.limit_programs)").
 			Do("log in with `csm login`, or use a client certificate")
 	}
-	return rest.RefuseLimited(ctx)
+	return nil
 }

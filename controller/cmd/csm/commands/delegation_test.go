@@ -8,9 +8,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken/idtokentest"
-	"github.com/cassandra-security-manager/csm/controller/access/login"
-	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/server"
 )
 
 // withKey returns a shell that uses a new API key, and the key's ID.
@@ -21,16 +18,9 @@ func (u user) withKey(flags string, parts ...string) (user, string) {
 	return program, strings.Split(key, "_")[1]
 }
 
-func withLimitedPrograms(t *testing.T) user {
-	return newUserWith(t, func(_ *rest.Deps, s *server.Services) {
-		s.Config.Login.LimitPrograms = true
-		s.Logins = login.New(s.Env, s.Config.Login, s.Keyring, s.LoginCosts)
-	})
-}
-
 func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
 	t.Parallel()
-	ada := withLimitedPrograms(t)
+	ada := newUser(t)
 	job, issuer := ada.pipeline("viewer")
 	ada.prints(0, "user create ci --no-password")
 	ada.prints(0, "access grant administrator ci --system")
@@ -65,7 +55,7 @@ func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
 
 func TestJoinTokensAndACMEKeysExpireWithTheProgramThatMadeThem(t *testing.T) {
 	t.Parallel()
-	ada := withLimitedPrograms(t)
+	ada := newUser(t)
 	prod := ada.w.Cluster("prod")
 	ada.w.Join(prod, "n1")
 	ada.w.Join(prod, "n2")
@@ -120,16 +110,16 @@ func TestThePlanListsThePodRulesAndChannelsThatAUserMadeOrChanged(t *testing.T) 
 	}
 }
 
-func TestByDefaultAKeyCanReplaceItselfAsInEarlierReleases(t *testing.T) {
+func TestAKeyCannotReplaceItselfButItsScheduleGoesOn(t *testing.T) {
 	t.Parallel()
 	ada := newUser(t)
 	ada.prints(0, "user create ci --no-password")
 	ada.prints(0, "access grant administrator ci --system")
 	old, _ := ada.withKey("--user ci --ttl 1h")
-	next, _ := old.withKey("--user ci --ttl 30d", "login.limit_programs")
+	next, _ := old.withKey("--user ci --ttl 30d", "expires with your own credential")
 	old.prints(0, "report schedule set daily --report expiry --every day")
 	ada.w.Pass(2 * time.Hour)
-	next.prints(0, "whoami")
+	next.prints(7, "whoami")
 	ada.runSchedules()
 	ada.omits("report schedule list -o json", "this work runs for")
 }

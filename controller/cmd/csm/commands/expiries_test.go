@@ -110,7 +110,7 @@ func TestLimitsOfKeysAlsoHoldForGateways(t *testing.T) {
 	strict := newUserOf(t, resttest.Start(t, resttest.Options{Configure: func(b *server.Base) {
 		b.Config.Login.MaxAPIKeyLifetime = 100 * 24 * time.Hour
 	}}))
-	ada := withLimitedPrograms(t)
+	ada := newUser(t)
 	strict.prints(0, "user create ci --no-password")
 	ada.prints(0, "user create ci --no-password")
 	ada.prints(0, "access grant administrator ci --system")
@@ -122,7 +122,7 @@ func TestLimitsOfKeysAlsoHoldForGateways(t *testing.T) {
 
 func TestAPersonRenewsTheTrustRuleOfAProgram(t *testing.T) {
 	t.Parallel()
-	ada := withLimitedPrograms(t)
+	ada := newUser(t)
 	ada.pipeline("viewer")
 	ada.prints(0, "user create ci --no-password")
 	ada.prints(0, "access grant administrator ci --system")

@@ -71,3 +71,10 @@ func TestTwoCustodiansUnsealAController(t *testing.T) {
 	ada.prints(0, "system unseal --share ~/share-3.txt --cert ~/bob.pem --key ~/bob.pem", "2 of 2")
 	ada.awaits("certificate issue --ca root --csr "+ada.requestFile("app.example"), "BEGIN CERTIFICATE")
 }
+
+func TestACAOfASystemWithOneRegionIssuesAtOnce(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.prints(0, "ca create second")
+	u.prints(0, "certificate issue --ca second --csr "+u.requestFile("app.example"), "BEGIN CERTIFICATE")
+}

@@ -142,14 +142,26 @@ func caCreate(a *cli.App) *cobra.Command {
 		"who signs the issuing CAs: ca:CA, another CA, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default a root made here)")
 	f.IntVar(&body.Levels, "levels", 0, "levels of CAs that may stand below the root (default 1: its issuing CAs)")
 	f.Var(&validity, "ttl", "lifetime of the root certificate, like 3650d (default 15 years)")
-	f.StringSliceVar(&body.Regions, "region", nil, "create an issuing CA for each of these regions")
+	f.StringSliceVar(&body.Regions, "region", nil, "create an issuing CA for each of these regions (default: the system's, if it has only one)")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		body.ID, body.Validity = args[0], validity.String()
+		if !c.Flags().Changed("region") && body.Levels <= 1 {
+			body.Regions = onlyRegion(s)
+		}
 		return cli.PrintOutcome(s, op.CreateAuthority(s.TenantName(), body), func(s *cli.Session, v api.Authority) ui.View {
 			s.Warn(v.Warnings)
 			return ui.View{Table: issuerTable(s, v.Issuers), Note: "authority " + resource.Last(v.Name)}
 		})
 	})
+}
+
+// onlyRegion returns nil if the system has several regions.
+func onlyRegion(s *cli.Session) []string {
+	st, _, _ := cli.Get(s, op.GetSystem()) // the caller may not read it
+	if len(st.Regions) != 1 {
+		return nil
+	}
+	return []string{resource.Last(st.Regions[0].Name)}
 }
 
 const signaturesHelp = "hybrid (a post-quantum key signs beside the classical one) or classical (default hybrid where possible)"
