@@ -88,7 +88,7 @@ func TestARevocationStopsTheCAsBelowAndThoseWithItsCompromisedKey(t *testing.T) 
 	u.revokeCA("internal", "eu-1", "keyCompromise")
 	u.says(3, u.issueIn("default", "internal"), "internal/eu-1-r2 is revoked")
 
-	u.prints(0, "ca create corp", "cannot issue certificates yet", "csm ca create-issuer corp -T default --region eu")
+	u.prints(0, "ca create corp --region=", "cannot issue certificates yet", "csm ca create-issuer corp -T default --region eu")
 	u.prints(0, "tenant create acme")
 	u.prints(0, "ca create prod -T acme --region eu --parent ca:tenants/default/authorities/corp")
 	u.ok(u.issueIn("acme", "prod"))
