@@ -190,7 +190,7 @@ print([i["region"] for i in json.load(sys.stdin)["issuers"] if i["kind"] == "iss
 	c.await(`(?s)Production still lacks:.*no channel.*backups stay on`)
 	c.succeeds()
 
-	first.do("echo " + r.share + " | " + r.folder + "csm key recovery check -")
+	first.do("unset CSM_CONFIG; echo " + r.share + " | " + r.folder + "csm key recovery check -")
 	r.checkHostKey()
 }
 
