@@ -37,6 +37,30 @@ func TestTheGuideWorksOnARealKubelet(t *testing.T) {
 	t.Run("pods start with the old pin after a rotation of the system CA", s.script("system-ca.sh"))
 }
 
+func TestTheChartsDefaultsKeepKeysOffTheVolumesAndMakeBackups(t *testing.T) {
+	tier.Full(t)
+	s := &scenario{startCluster(t)}
+	s.Run(t, s.block(t, "Install the controllers", "sh", 0))
+	s.logIn(t)
+	s.awaitThreeVoters(t)
+	s.await(t, "csm backup list", " ready ")
+	s.checkNoSecretsOnVolumes(t)
+
+	// Without its Secret, a volume does not start, and its key is not replaced.
+	s.Run(t, `kubectl -n csm get secret csm-seal -o json | jq 'del(.metadata.resourceVersion, .metadata.uid)' > seal.json
+		kubectl -n csm delete secret/csm-seal pod/csm-2`)
+	s.await(t, "kubectl -n csm logs csm-2 -c bootstrap", "lacks the host key of csm-2")
+	s.Run(t, "kubectl create -f seal.json; kubectl -n csm delete pod csm-0 csm-1")
+	s.await(t, "kubectl -n csm rollout status statefulset/csm", "")
+	s.await(t, "csm ca create after", "issuing")
+}
+
+func (s *scenario) checkNoSecretsOnVolumes(t *testing.T) {
+	if out := s.Run(t, "find node/volumes -name '*.key' -o -name admin.pem -o -name join.token"); out != "" {
+		t.Errorf("secrets stay on the volumes:\n%s", out)
+	}
+}
+
 type scenario struct{ *cluster }
 
 func (s *scenario) awaitThreeVoters(t *testing.T) {
@@ -52,9 +76,7 @@ func (s *scenario) installControllers(t *testing.T) {
 	}
 	s.logIn(t)
 	s.awaitThreeVoters(t)
-	if out := s.Run(t, "find node/volumes -name recovery.key -o -name admin.pem -o -name join.token -o -name master.key -o -name 'host*.key'"); out != "" {
-		t.Errorf("secrets stay on the volumes:\n%s", out)
-	}
+	s.checkNoSecretsOnVolumes(t)
 }
 
 func (s *scenario) logIn(t *testing.T) {

@@ -48,7 +48,7 @@ env:
   {{- end }}
 volumeMounts:
   - {name: data, mountPath: /var/lib/csm}
-  - {name: seal, mountPath: /var/lib/csm-seal}
+  - {name: csm-host-key, mountPath: /var/lib/csm-seal}
   - {name: config, mountPath: /etc/csm, readOnly: true}
   - {name: tmp, mountPath: /tmp}
   {{- range .Values.extraVolumeMounts }}

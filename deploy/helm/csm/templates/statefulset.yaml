@@ -89,7 +89,7 @@ spec:
         - name: tmp
           emptyDir: {}
         # The init container copies the host key from its Secret to here, so that no volume holds it.
-        - name: seal
+        - name: csm-host-key
           emptyDir: {medium: Memory, sizeLimit: 1Mi}
         - name: service-account
           projected:
