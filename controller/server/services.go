@@ -219,6 +219,7 @@ func wireBackups(s *Services) error {
 	o.Scratch, o.Controller, o.Version = s.Config.DataDir, s.Installation.Name, cli.Version
 	o.Jobs, o.Archive, o.ArchiveBucket = s.Env.Jobs, s.Archive, s.ArchiveBucket
 	o.Omits, o.KEKs, o.NewestKey = outsideState, s.Keyring.KEKStatuses, backup.ReadNewestKey
+	o.Keys, o.Quorum = s.Keyring, s.Quorum
 	s.Backups = backup.New(s.Store, rest.Log(s.Quorum), s.KEK, s.Keyring.Recipients, s.Quorum.IsLeader, s.Clock, s.Logger, o)
 	return nil
 }

@@ -2985,7 +2985,7 @@ components:
           format: int64
           type: integer
         state:
-          description: also failed while its file is missing or damaged
+          description: also failed while its file is missing or damaged, and after a failed verification
           enum:
             - running
             - ready
@@ -16328,6 +16328,17 @@ components:
           description: how many nodes have no connected agent, so that their differences are unknown
           format: int64
           type: integer
+        endedAccess:
+          description: how far the record of ended access reaches, and what the restore has ended again
+          items:
+            $ref: '#/components/schemas/RestoreFinding'
+          type:
+            - array
+            - "null"
+        endedAccessTime:
+          description: until when the record of ended access is complete; absent without a record
+          format: date-time
+          type: string
         repeat:
           description: lost changes that CSM cannot see, and how to repeat them
           items:

@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
@@ -70,6 +71,8 @@ func adminCommand() *cobra.Command {
 				p.Add("role", "%s", res.Role)
 				p.Add("key and certificate", "%s", res.File)
 				p.Add("pin of the system CA", "%s", res.Pin)
+				p.Add("log in with", "%s", shell.Join("csm", "context", "set", args[0], "--server", "https://"+cfg.APIAddress(),
+					"--ca-pin", res.Pin, "--cert", res.File, "--key", res.File))
 				return g.Print(cli.View{Object: res, Pairs: p})
 			})
 		},

@@ -67,7 +67,11 @@ func recoverCommand() *cobra.Command {
 				next += "; then run reset-identity on the other controllers and join them again"
 			}
 			g.Say("%s continues alone, era %d. Next: %s", res.Controller, res.Era, next)
-			return g.Print(cli.View{Object: res, Pairs: recoverPairs(res.RecoverPlan, time.Now())})
+			pairs := recoverPairs(res.RecoverPlan, time.Now())
+			if res.RolledBack || len(res.EndedAccess.Groups) > 0 {
+				addEndedAccess(&pairs, res.EndedAccess)
+			}
+			return g.Print(cli.View{Object: res, Pairs: pairs})
 		},
 	}
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be done and what may be lost; change nothing")

@@ -67,12 +67,20 @@ func (o *openers) keys() ([]age.Identity, error) {
 	if err != nil || o.share == "" {
 		return keys, err
 	}
+	kek, err := o.recoveryKey()
+	return append(keys, backup.Key(kek)), err
+}
+
+// recoveryKey returns nil if no share was given.
+func (o *openers) recoveryKey() (*keyring.KEK, error) {
+	if o.share == "" {
+		return nil, nil
+	}
 	share, err := o.secret()
 	if err != nil {
 		return nil, err
 	}
-	kek, err := keyring.OpenRecovery(share)
-	return append(keys, backup.Key(kek)), err
+	return keyring.OpenRecovery(share)
 }
 
 func snapshotCommand() *cobra.Command {
@@ -89,7 +97,11 @@ func snapshotInspect() *cobra.Command {
 			"test in a temporary folder. It needs no controller. FILE may be s3://BUCKET/KEY, with the section s3 of the configuration.",
 		Example: "  csm-controller backup inspect /var/backups/csm/20261122t043000z-1842.csmbackup --recovery-share csm-recovery.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			keys, err := o.keys()
+			keys, err := o.identities()
+			if err != nil {
+				return err
+			}
+			share, err := o.recoveryKey()
 			if err != nil {
 				return err
 			}
@@ -101,7 +113,7 @@ func snapshotInspect() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			res, err := recovery.InspectBackup(cmd.Context(), file, keys...)
+			res, err := recovery.InspectBackup(cmd.Context(), cfg, file, share, keys...)
 			if err != nil {
 				return err
 			}
@@ -115,7 +127,7 @@ func snapshotInspect() *cobra.Command {
 func describeBackup(res recovery.Inspection) (p cli.Pairs) {
 	p.Add("backup", "%s", res.ID)
 	p.Add("system", "%s", res.SystemID)
-	p.Add("created", "%s by %s, csm-controller %s", res.Created.Format(time.RFC3339), res.Controller, res.Version)
+	p.Add("created", "%s by %s, csm-controller %s", createdText(res.Created), res.Controller, res.Version)
 	p.Add("newest entry", "%d (term %d)", res.Index, res.Term)
 	p.Add("size", "%d bytes, checksum right", res.Size)
 	p.Add("opens for", "%s", strings.Join(res.Opens, ", "))
@@ -134,17 +146,21 @@ func describeBackup(res recovery.Inspection) (p cli.Pairs) {
 	} else {
 		p.Add("verified", "no key was given: only the checksum was compared")
 	}
+	if res.EndedAccess != nil {
+		addEndedAccess(&p, *res.EndedAccess)
+	}
 	return p
 }
 
 func snapshotRestore() *cobra.Command {
-	var rehearsal bool
+	var rehearsal, undoEndedAccess bool
 	var newSystemKey string
 	var o openers
 	c := &cobra.Command{
 		Use: "restore FILE", Short: "Restore a backup on this controller", Args: cobra.ExactArgs(1),
 		Long: "The data folder must be empty (see reset-identity). This controller becomes the only one; all others are shut out and must join again.\n" +
-			"The system keeps its id, CAs, administrators and agents. Everything that was written after the backup is lost.\n" +
+			"The system keeps its id, CAs, administrators and agents. Everything that was written after the backup is lost,\n" +
+			"but ended access stays ended: the command applies the record (*.csmended) beside FILE and in the configured destinations.\n" +
 			"Renewals go on, but other unfinished work waits for `csm backup resume`. Beside a running original, use --rehearsal.\n" +
 			"If the command is interrupted, run it again. FILE may be s3://BUCKET/KEY, as `csm-controller backup list` prints it.",
 		Example: "  csm-controller backup restore /var/backups/csm/20261122t043000z-1842.csmbackup --recovery-share csm-recovery.key",
@@ -158,7 +174,7 @@ func snapshotRestore() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			opt := recovery.RestoreOptions{File: args[0], Rehearsal: rehearsal, NewSystemKey: newSystemKey,
+			opt := recovery.RestoreOptions{File: args[0], Rehearsal: rehearsal, NewSystemKey: newSystemKey, UndoEndedAccess: undoEndedAccess,
 				Step: func(what string) { g.Detail("%s", what) }}
 			if opt.Share, err = o.secret(); err != nil {
 				return err
@@ -174,7 +190,11 @@ func snapshotRestore() *cobra.Command {
 			p.Add("system", "%s, era %d", res.SystemID, res.Era)
 			p.Add("pin of the system CA", "%s", res.Pin)
 			p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
-			p.Add("state", "of %s, entry %d; what came later is lost", res.Created.Format(time.RFC3339), res.Index)
+			p.Add("state", "of %s, entry %d; what came later is lost", createdText(res.Created), res.Index)
+			if len(res.Newer) > 0 {
+				p.Add("warning", "newer backups lie beside this one; the newest is %s", res.Newer[len(res.Newer)-1])
+			}
+			addEndedAccess(&p, res.EndedAccess)
 			p.Add("shut out", "%s", strings.Join(res.Removed, ", "))
 			if res.MissingSegments > 0 {
 				p.Add("archive", "%d segments are missing: %s; `csm status` says what to do", res.MissingSegments,
@@ -194,6 +214,7 @@ func snapshotRestore() *cobra.Command {
 	}
 	o.flags(c)
 	c.Flags().BoolVar(&rehearsal, "rehearsal", false, "make a read-only copy that reaches no node, cluster, channel, bucket or keyspace")
+	c.Flags().BoolVar(&undoEndedAccess, "undo-ended-access", false, "let all access that ended after the backup work again, to undo a mistake")
 	c.Flags().StringVar(&newSystemKey, "new-system-key", "",
 		"only if the system CA's key is lost for good: make a new one in hsm, vault, or any for the state; every agent must then rejoin")
 	_ = c.MarkFlagRequired("recovery-share")

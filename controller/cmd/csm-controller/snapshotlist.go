@@ -52,9 +52,17 @@ func snapshotList() *cobra.Command {
 					b.Lock = f.Lock.String()
 				}
 				items = append(items, b)
-				table.Add(b.Created.Format(time.RFC3339), fmt.Sprint(b.Size), b.File, b.Lock, b.SystemID, b.Version)
+				table.Add(createdText(b.Created), fmt.Sprint(b.Size), b.File, b.Lock, b.SystemID, b.Version)
 			}
 			return cli.Of(cmd).Print(cli.View{Object: map[string]any{"items": items}, Table: table})
 		},
 	}
+}
+
+// createdText marks the time of a backup if it lies in the future.
+func createdText(created time.Time) string {
+	if time.Until(created) > time.Minute {
+		return created.Format(time.RFC3339) + " (wrong clock)"
+	}
+	return created.Format(time.RFC3339)
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivebucket"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -26,6 +28,8 @@ type Store interface {
 	View(ctx context.Context, fn func(ctx context.Context, q state.Querier) error) error
 	Pin() (*state.Pinned, error)
 	Applied() uint64
+	Now() time.Time
+	TrimJournal(ctx context.Context, through uint64) error
 	InForce(schema int) bool
 }
 
@@ -61,6 +65,10 @@ type Options struct {
 	NewestKey func(context.Context, state.Querier) (KeyChange, error)
 	// KEKs tells when the recovery share was replaced. It may be nil.
 	KEKs func(context.Context) ([]keyring.KEKStatus, error)
+	// Keys seals the record of ended access. Only KeepRecord needs it.
+	Keys DataKeys
+	// Quorum is nil if there is no other controller.
+	Quorum Quorum
 }
 
 // Backups makes, verifies and lists the backups of one controller.
@@ -88,6 +96,14 @@ type Backups struct {
 	probed   atomic.Pointer[folderProbe]
 	life     context.Context
 	stop     context.CancelFunc
+
+	// fetching is held while a file is copied from another controller. prunedFor is the newest backup that pruneCopies has seen.
+	fetching  sync.Mutex
+	prunedFor string
+	recorder  recorder
+	// recordedMs is the time up to which the record of ended access is written.
+	recordedMs                 atomic.Int64
+	recordProblem, copyProblem atomic.Pointer[fault.Error]
 }
 
 // New returns a Backups. who returns the current recipients of the data key, and leads reports whether this controller
@@ -120,8 +136,13 @@ func (b *Backups) Records(ctx context.Context) ([]Backup, error) {
 		if err != nil {
 			return nil, err
 		}
+		journalStart, _, err := state.JournalStart(ctx, q)
+		if err != nil {
+			return nil, err
+		}
 		all, err := list(ctx, q)
 		for i, k := range all {
+			all[i].IsMisdated, all[i].precedesRecord = k.isAfter(b.clock.Now()), k.State == Ready && k.Index < journalStart
 			d, known := shared[k.ID]
 			if !known {
 				d = (*b.observed.Load())[k.ID].file.Header.Description
@@ -169,7 +190,7 @@ func (b *Backups) List(ctx context.Context) ([]Backup, error) {
 	for _, f := range files {
 		i, recorded := position[f.Header.ID]
 		if !recorded {
-			i, out = len(out), append(out, found(f))
+			i, out = len(out), append(out, b.found(f))
 		}
 		out[i].Lock = f.Lock
 		out[i].compareKeys(f.Header.Description, holders)
@@ -177,10 +198,18 @@ func (b *Backups) List(ctx context.Context) ([]Backup, error) {
 	return out, b.markMissingKeys(ctx, out[len(position):])
 }
 
-func found(f File) Backup {
-	return Backup{ID: f.Header.ID, State: Ready, Controller: f.Header.Controller, Location: f.Path, Index: f.Header.Index,
-		Term: f.Header.Term,
-		Size: f.Size, Version: f.Header.Version, Created: f.Header.Created}
+// found describes a file that has no record.
+func (b *Backups) found(f File) Backup {
+	k := Backup{ID: f.Header.ID, State: Ready, Controller: f.Header.Controller, Location: f.Path, Index: f.Header.Index,
+		Term: f.Header.Term, Size: f.Size, Version: f.Header.Version, Created: f.Header.Created}
+	k.IsMisdated = k.isAfter(b.clock.Now())
+
+	if err := f.Header.readable(b.Migrations); err != nil {
+		k.State, k.Problem = Failed, fault.From(err).Message
+	} else if defect := (*b.observed.Load())[k.ID].defect; defect != "" {
+		k.State, k.Problem = Failed, older.BackupLost+defect
+	}
+	return k
 }
 
 // Get returns a backup by its ID.

@@ -64,9 +64,9 @@ func (b *Backups) markMissingKeys(ctx context.Context, all []Backup) error {
 // LacksKeys reports whether a restore of the backup would lose a CA.
 func (k Backup) LacksKeys() bool { return !k.MissingKeyTime.IsZero() }
 
-// outdated reports whether a new share or CA key calls for another backup. A stream of new keys causes one in ten minutes.
+// outdated reports whether a new share, an upgrade or a CA key calls for another backup. A stream of new keys causes one in ten minutes.
 func (k Backup) outdated(now time.Time) bool {
-	return k.OldShare || k.LacksKeys() && (now.Sub(k.MissingKeyTime) >= keysSettle || now.Sub(k.Created) >= again)
+	return k.OldShare || k.precedesRecord || k.LacksKeys() && (now.Sub(k.MissingKeyTime) >= keysSettle || now.Sub(k.Created) >= again)
 }
 
 // extrasFirst orders files for surplus. An extra is an automatic backup with a good successor, whose removal leaves no

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -33,6 +34,14 @@ func (k Backup) Usable() bool {
 	return k.State != Failed && !k.Verified.IsZero() && !older.ParseBackupProblem(k.Problem).Unverified
 }
 
+// ShownState is the state that users see. A backup that has failed its verification is not ready for them.
+func (k Backup) ShownState() string {
+	if k.State == Ready && older.ParseBackupProblem(k.Problem).Unverified {
+		return Failed
+	}
+	return k.State
+}
+
 // observation is what this controller last saw of a backup's file.
 type observation struct {
 	// file is the zero File if it was missing.
@@ -40,83 +49,132 @@ type observation struct {
 	// read is when it was last read whole. defect is empty if it was intact.
 	read   time.Time
 	defect string
+	// isDamaged means that another copy should replace whatever has the file's name.
+	isDamaged bool
 }
 
-// CheckFiles compares the records with the files. It marks a backup as failed while its file is missing or damaged.
-// Folders may be local, so a backup is checked by its writer. The leader checks those in a bucket, and those whose writer
-// has left. It must not be called concurrently.
+// CheckFiles copies the files that this controller's folder lacks, and compares the records with the files. It marks a backup as
+// failed while its file is missing or damaged. Every controller reads its own copies, but only one decides about a backup; see
+// judges. It must not be called concurrently.
 func (b *Backups) CheckFiles(ctx context.Context) error {
 	t, err := b.Target(ctx)
-	if err != nil || !t.Enabled() {
+	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	b.probeFolder(ctx, t)
-	records, err := b.recordsToCheck(ctx, t)
-	if err != nil || len(records) == 0 {
-		return err
-	}
-	shared, err := state.Read(ctx, b.store, readDescriptions)
+	records, err := state.Read(ctx, b.store, list)
 	if err != nil {
 		return err
+	}
+	holders, err := b.who(ctx)
+	if err != nil {
+		return err
+	}
+	if !t.Enabled() {
+		return b.recordOrphans(ctx, records, holders)
+	}
+
+	b.probeFolder(ctx, t)
+	b.keepCopies(ctx, t, records)
+	if t.Bucket() != nil && !b.leads() && !slices.ContainsFunc(records, func(k Backup) bool { return b.judges(t, k, holders) }) {
+		return nil
 	}
 	files, err := t.dest.files(ctx)
 	if err != nil && t.Bucket() != nil { // an outage says nothing about the files, and has a condition of its own
 		return nil
 	}
-	byID := map[string]File{}
-	for _, f := range files {
-		byID[f.Header.ID] = f
+	shared, err := state.Read(ctx, b.store, readDescriptions)
+	if err != nil {
+		return err
 	}
-	before, now, reads := *b.observed.Load(), map[string]observation{}, 0
-	defer b.observed.Store(&now)
-	var failures []error
-	for i, k := range records {
-		o, seen := before[k.ID]
-		f, present := byID[k.ID]
-		if changed := f.Size != o.file.Size || !f.modified.Equal(o.file.modified); changed || !seen {
-			o = observation{file: f}
-		} else if !present { // twice in a row, because pruning removes the file before the record
-			o.defect = "is missing or unreadable at " + t.dest.location(k.ID)
+
+	observed, err := b.observe(ctx, t, records, files)
+	failures := []error{err}
+	for _, k := range records {
+		o := observed[k.ID]
+		if !b.judges(t, k, holders) || o.defect == "" && o.read.IsZero() {
+			continue
 		}
-		if age := b.clock.Since(o.read); present && reads < readsPerCheck && (age > rereadOthers || i == 0 && age > rereadNewest) {
-			reads++
-			failures = append(failures, o.readWhole(ctx, b.clock.Now()))
-		}
-		if now[k.ID] = o; o.defect != "" || !o.read.IsZero() {
-			failures = append(failures, b.recordDefect(ctx, k.ID, o.defect))
-		}
-		if _, known := shared[k.ID]; !known && o.defect == "" && !o.read.IsZero() {
-			failures = append(failures, b.shareDescription(ctx, f.Header))
+		failures = append(failures, b.recordDefect(ctx, k.ID, o.defect))
+		if _, known := shared[k.ID]; !known && o.defect == "" {
+			failures = append(failures, b.shareDescription(ctx, o.file.Header))
 		}
 	}
 	return errors.Join(failures...)
 }
 
-func (b *Backups) recordsToCheck(ctx context.Context, t Target) ([]Backup, error) {
-	holders, err := b.who(ctx)
-	if err != nil {
-		return nil, err
+// judges reports whether this controller's file decides about a backup. That is the writer's, because controllers of earlier releases
+// keep no copies. It is the leader's in a bucket, and after the writer has left.
+func (b *Backups) judges(t Target, k Backup, holders []keyring.Recipient) bool {
+	switch {
+	case !k.hasFile():
+		return false
+	case hasLeft(k.Controller, holders), t.Bucket() != nil && k.Location == t.dest.location(k.ID):
+		return b.leads()
 	}
-	all, err := state.Read(ctx, b.store, list)
-	return slices.DeleteFunc(all, func(k Backup) bool {
-		mine := k.Controller == b.Controller
-		left := !slices.ContainsFunc(holders, func(h keyring.Recipient) bool { return h.Name == k.Controller })
-		if left || t.Bucket() != nil && k.Location == t.dest.location(k.ID) {
-			mine = b.leads()
+	return k.Controller == b.Controller
+}
+
+// hasFile reports whether the backup was written completely.
+func (k Backup) hasFile() bool { return k.State == Ready || k.Lost() }
+
+func hasLeft(controller string, holders []keyring.Recipient) bool {
+	return !slices.ContainsFunc(holders, func(h keyring.Recipient) bool { return h.Name == controller })
+}
+
+// recordOrphans is for a leader without a destination, which cannot have a copy of what a removed controller wrote.
+func (b *Backups) recordOrphans(ctx context.Context, records []Backup, holders []keyring.Recipient) (err error) {
+	for _, k := range records {
+		if k.State == Ready && b.leads() && hasLeft(k.Controller, holders) && !s3.IsLocation(k.Location) {
+			err = errors.Join(err, b.recordDefect(ctx, k.ID, "was on "+k.Controller+", which has been removed"))
 		}
-		return !mine || k.State != Ready && !k.Lost()
-	}), err
+	}
+	return err
+}
+
+// observe looks at the file of each record, and at the files without one. It returns and stores the result.
+func (b *Backups) observe(ctx context.Context, t Target, records []Backup, files []File) (map[string]observation, error) {
+	var ids []string
+	for _, k := range records {
+		if k.hasFile() {
+			ids = append(ids, k.ID)
+		}
+	}
+	byID := map[string]File{}
+	for _, f := range slices.Backward(files) {
+		if byID[f.Header.ID] = f; !slices.ContainsFunc(records, func(k Backup) bool { return k.ID == f.Header.ID }) {
+			ids = append(ids, f.Header.ID)
+		}
+	}
+
+	before, now, reads := *b.observed.Load(), map[string]observation{}, 0
+	var failures []error
+	for i, id := range ids {
+		o, seen := before[id]
+		f, present := byID[id]
+		if changed := f.Size != o.file.Size || !f.modified.Equal(o.file.modified); changed || !seen {
+			o = observation{file: f}
+		} else if !present { // twice in a row, because pruning removes the file before the record
+			o.defect, o.isDamaged = "is missing or unreadable at "+t.dest.location(id), true
+		}
+		if age := b.clock.Since(o.read).Abs(); present && reads < readsPerCheck && (age > rereadOthers || i == 0 && age > rereadNewest) {
+			reads++
+			failures = append(failures, o.readWhole(ctx, b.clock.Now()))
+		}
+		now[id] = o
+	}
+	b.observed.Store(&now)
+	return now, errors.Join(failures...)
 }
 
 // readWhole verifies the file's checksum. That needs no key, so it also works after the keys were replaced.
 func (o *observation) readWhole(ctx context.Context, now time.Time) error {
 	switch _, _, err := o.file.Inspect(ctx, true); {
 	case err == nil:
-		o.read, o.defect = now, ""
+		o.read, o.defect, o.isDamaged = now, "", false
 	case fault.HasReason(err, "backup-broken"), fault.HasReason(err, "backup-foreign"):
-		o.read, o.defect = now, "is damaged at "+o.file.Path
+		o.read, o.defect, o.isDamaged = now, "is damaged at "+o.file.Path, true
 	case fault.HasReason(err, "backup-unreadable"): // the next check tries again
 		o.defect = "is unreadable at " + o.file.Path
 	case !fault.Is(err, fault.NotFound):

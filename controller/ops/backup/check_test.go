@@ -146,7 +146,8 @@ func TestAHeldSystemPrunesOnlyItsOwnBackups(t *testing.T) {
 		return f.backUp(b).Location
 	}
 	earlier := backUp()
-	rows.Insert(t, f.log, "eras", statetest.Row{"era": 1, "cause": restored.FromBackup, "begun_ms": f.log.Clock.Now().UnixMilli()})
+	rows.Insert(t, f.log, "eras", statetest.Row{"era": 1, "idx": f.log.Store.Applied(), "cause": restored.FromBackup,
+		"begun_ms": f.log.Clock.Now().UnixMilli()})
 	f.log.Clock.Advance(time.Minute)
 	first, second := backUp(), backUp()
 	for path, kept := range map[string]bool{earlier: true, first: false, second: true} {

@@ -95,6 +95,9 @@ func (b *Backups) write(ctx context.Context, run *jobs.Run, p *prepared) error {
 		run.Report(writeShare, 100, "storing "+p.order.ID)
 		err = p.target.dest.publish(ctx, w)
 	}
+	if err == nil && p.target.Bucket() == nil {
+		b.spread(ctx, w)
+	}
 	if err != nil {
 		p.record.State, p.record.Problem = Failed, clip.Bytes(err.Error(), maxProblem)
 		if cause := context.Cause(ctx); cause != nil {
@@ -172,7 +175,8 @@ func (b *Backups) Verify(ctx context.Context, id, actor string) (Backup, error) 
 	return k, err
 }
 
-// verify restores a backup as a test and records the result. A backup that fails stays listed as ready, with a problem.
+// verify restores a backup as a test and records the result. A backup that fails keeps its state and gets a problem,
+// so that it can be verified again; see Backup.ShownState.
 func (b *Backups) verify(ctx context.Context, id, actor string) error {
 	k, file, err := b.here(ctx, id)
 	if k.State != Ready {

@@ -108,6 +108,9 @@ func (k Backup) Notes() (notes []string) {
 	case k.OldControllerKey:
 		notes = append(notes, "opens with the recovery share, but no longer with the key of "+k.Controller)
 	}
+	if k.IsMisdated {
+		notes = append(notes, "is dated by a wrong clock")
+	}
 	if k.LacksKeys() {
 		notes = append(notes, "lacks newer CA keys")
 	}

@@ -137,3 +137,15 @@ func (f File) Inspect(ctx context.Context, whole bool) (h Header, size int64, er
 	}
 	return h, c.size, b.check()
 }
+
+// Newer returns the IDs of the system's backups beside this one that hold a later state. Their names may suggest otherwise, if a clock
+// was wrong.
+func (f File) Newer(ctx context.Context) (ids []string) {
+	files, _ := f.Place().destination(f.Header.SystemID).files(ctx) // ReadRecord reports a place that cannot be read
+	for _, other := range files {
+		if other.Header.Index > f.Header.Index {
+			ids = append(ids, other.Header.ID)
+		}
+	}
+	return ids
+}

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -28,6 +29,9 @@ type destination interface {
 	files(ctx context.Context) ([]File, error)
 	// remove returns a fault with the reason s3.Locked if a lock keeps the file.
 	remove(ctx context.Context, f File) error
+	// recordFiles returns the system's files of the record of ended access. putRecord creates or replaces one.
+	recordFiles(ctx context.Context) ([]recordFile, error)
+	putRecord(ctx context.Context, name string, content []byte) error
 }
 
 // folder is a destination on a disk or mount. Without a system, it lists the backups of all.
@@ -87,6 +91,18 @@ func ofSystem(files []File, system string) []File {
 	files = slices.DeleteFunc(files, func(f File) bool {
 		return system != "" && f.Header.SystemID != system || f.Header.ID+Extension != filepath.Base(f.Path)
 	})
-	slices.SortStableFunc(files, func(a, b File) int { return a.Header.Created.Compare(b.Header.Created) })
+	slices.SortStableFunc(files, func(a, b File) int {
+		return cmp.Or(cmp.Compare(a.Header.Index, b.Header.Index), a.Header.Created.Compare(b.Header.Created))
+	})
+
+	// A clock may have been wrong, so the index decides within a system. Between systems, a file is no newer than its successor.
+	latest, dated := map[string]time.Time{}, map[string]time.Time{}
+	for _, f := range slices.Backward(files) {
+		if next, exists := latest[f.Header.SystemID]; !exists || f.Header.Created.Before(next) {
+			latest[f.Header.SystemID] = f.Header.Created
+		}
+		dated[f.Path] = latest[f.Header.SystemID]
+	}
+	slices.SortStableFunc(files, func(a, b File) int { return dated[a.Path].Compare(dated[b.Path]) })
 	return files
 }

@@ -1,10 +1,13 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -89,6 +92,10 @@ type Backup struct {
 	OldShare, OldControllerKey bool
 	// MissingKeyTime is when the newest CA key was stored, if the backup lacks it.
 	MissingKeyTime time.Time
+	// IsMisdated means that the backup is dated in the future, so a clock was wrong.
+	IsMisdated bool
+	// precedesRecord means that the record of ended access begins after the backup, as it does after an upgrade.
+	precedesRecord bool
 	// Job names the job that Create or Verify started. Only their results have it.
 	Job string
 }
@@ -173,6 +180,19 @@ func noBackup(id string) error {
 	return fault.New(fault.NotFound, "no-backup", "there is no backup %.80q", id).Do("`csm backup list` shows what there is")
 }
 
+// position returns the index in the backup's ID. It tells which of two backups is newer, whatever the clocks said.
+func (b Backup) position() uint64 {
+	_, digits, _ := strings.Cut(b.ID, "-")
+	index, _ := strconv.ParseUint(digits, 10, 64) // CSM makes no other IDs
+	return index
+}
+
+// SortKey orders backups from the oldest to the newest.
+func (b Backup) SortKey() string { return fmt.Sprintf("%020d-%s", b.position(), b.ID) }
+
+// isAfter allows for the usual difference between two clocks.
+func (b Backup) isAfter(now time.Time) bool { return b.began().Sub(now) > time.Minute }
+
 // list returns the recorded backups, newest first.
 func list(ctx context.Context, q state.Querier) ([]Backup, error) {
 	rows, err := q.QueryContext(ctx, `SELECT `+columns+` FROM backups ORDER BY created_ms DESC, id DESC LIMIT 10000`)
@@ -193,7 +213,9 @@ func list(ctx context.Context, q state.Querier) ([]Backup, error) {
 		}
 		out = append(out, b)
 	}
-	slices.SortStableFunc(out, func(a, b Backup) int { return b.Created.Compare(a.Created) })
+	slices.SortStableFunc(out, func(a, b Backup) int {
+		return cmp.Or(cmp.Compare(b.position(), a.position()), b.Created.Compare(a.Created))
+	})
 	return out, rows.Err()
 }
 

@@ -147,7 +147,15 @@ type Report struct {
 
 // Verify restores a backup into a temporary folder inside scratch, reads every page of it, and removes the folder.
 // It also reads the segments that the backup leaves to a bucket.
-func (f File) Verify(ctx context.Context, scratch string, migrations []int, keys ...age.Identity) (rep Report, err error) {
+func (f File) Verify(ctx context.Context, scratch string, migrations []int, keys ...age.Identity) (Report, error) {
+	return f.Try(ctx, scratch, migrations, nil, keys...)
+}
+
+// A Trial uses the state that a verification has restored into dir. It may change it.
+type Trial func(dir string) error
+
+// Try is Verify with a trial at its end, unless that is nil.
+func (f File) Try(ctx context.Context, scratch string, migrations []int, trial Trial, keys ...age.Identity) (rep Report, err error) {
 	r, err := f.Open(ctx, keys...)
 	if err != nil {
 		return rep, err
@@ -172,5 +180,8 @@ func (f File) Verify(ctx context.Context, scratch string, migrations []int, keys
 	}
 	err = r.FetchArchive(ctx)
 	rep.State, rep.Lacks = info, r.Lacks
-	return rep, err
+	if err != nil || trial == nil {
+		return rep, err
+	}
+	return rep, trial(dir)
 }

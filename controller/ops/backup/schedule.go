@@ -58,6 +58,8 @@ func (b *Backups) onSchedule(ctx context.Context) {
 	reason := "every " + t.Every.String()
 	if len(recorded) > 0 && recorded[0].LacksKeys() {
 		reason = "there is a new CA key"
+	} else if len(recorded) > 0 && recorded[0].precedesRecord {
+		reason = "the record of ended access has begun"
 	} else if t.Every == 0 {
 		reason = "the keys have changed"
 	}
@@ -69,8 +71,8 @@ func (b *Backups) onSchedule(ctx context.Context) {
 // due reports whether a scheduled backup should start: the last good one is old enough, none is running, and none
 // failed recently. Manual backups count too, because only the age of the newest one matters.
 //
-// A backup for replaced keys, or without all CA keys, does not count. Without a schedule, only a new recovery share or
-// CA key makes a backup due.
+// A backup for replaced keys, without all CA keys or dated in the future does not count. Without a schedule, only an outdated
+// backup makes another one due.
 func due(all []Backup, every time.Duration, now time.Time) bool {
 	ready := slices.DeleteFunc(slices.Clone(all), func(k Backup) bool { return k.State != Ready })
 	if every == 0 && (len(ready) == 0 || slices.ContainsFunc(ready, func(k Backup) bool { return !k.outdated(now) })) {
@@ -79,7 +81,7 @@ func due(all []Backup, every time.Duration, now time.Time) bool {
 	pause := map[string]time.Duration{Running: lost, Ready: every, Failed: min(again, cmp.Or(every, again))}
 	return !slices.ContainsFunc(all, func(k Backup) bool {
 		replaced := k.State != Running && (k.outdated(now) || k.OldControllerKey)
-		return !replaced && schedule.Interval(pause[k.State]).Next(k.Created).After(now)
+		return !replaced && !k.isAfter(now) && schedule.Interval(pause[k.ShownState()]).Next(k.Created).After(now)
 	})
 }
 
@@ -148,7 +150,7 @@ func (b *Backups) prunableFiles(ctx context.Context, t Target) ([]File, error) {
 		return nil, err
 	}
 	files, err := t.dest.files(ctx)
-	return slices.DeleteFunc(files, func(f File) bool { return restore.Held && f.Header.Created.Before(restore.Time) }), err
+	return slices.DeleteFunc(files, func(f File) bool { return restore.Held && f.Header.Index < restore.Index }), err
 }
 
 func (b *Backups) prune(ctx context.Context, t Target, actor string) {

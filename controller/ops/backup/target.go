@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"time"
@@ -32,6 +33,14 @@ func (t Target) Bucket() *s3.Bucket {
 		return d.store
 	}
 	return nil
+}
+
+// destination returns the place for reading.
+func (p Place) destination(system string) destination {
+	if p.Bucket != nil {
+		return &bucket{store: p.Bucket, system: system}
+	}
+	return folder{path: p.Folder, system: system}
 }
 
 func (b *Backups) newDestination(p Place) destination {
@@ -112,4 +121,9 @@ func (b *Backups) Obstacle(t Target) *fault.Error {
 		return fault.From(p.err)
 	}
 	return nil
+}
+
+// Shortfall returns why this controller fails to record ended access or to copy a backup, or nil.
+func (b *Backups) Shortfall() *fault.Error {
+	return cmp.Or(b.recordProblem.Load(), b.copyProblem.Load())
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -33,15 +34,18 @@ var (
 )
 
 // Events lists the types of this package's audit events.
-var Events = []events.Type{settled, followed, resumed}
+var Events = []events.Type{settled, followed, resumed, ended.Repeated}
 
 // Module returns the table and the commands.
 func Module() state.Module {
 	return state.Module{
 		Name: "restore",
 		Migrations: []state.Migration{{Number: restored.Schema, Opens: "resuming a restored system (csm backup resume)",
-			SQL: `CREATE TABLE restores (idx INTEGER PRIMARY KEY, resumed_ms INTEGER NOT NULL) STRICT;`}},
+			SQL: `CREATE TABLE restores (idx INTEGER PRIMARY KEY, resumed_ms INTEGER NOT NULL) STRICT;`}, ended.Reports},
 		SystemTables: "restores",
+		TenantData: []state.TenantData{{Tables: "restore_reports", Readable: "Some names of the access that a restore has ended again",
+			Kept: "the review of that restore shows them"}},
+		Journal: ended.Journal(),
 		Commands: func(r *state.Registry) {
 			stored.Handle(r, restored.Schema, settled, applySettle)
 			stored.Handle(r, restored.Schema, followed, applyFollow)

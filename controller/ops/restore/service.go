@@ -38,10 +38,13 @@ type RestoreReport struct {
 	State       string           `json:"state" enum:"none,held,resumed,rehearsal" doc:"none: the system was not restored"`
 	Source      string           `json:"source,omitempty" example:"backup 20261122t043000z-1842"`
 	RestoreTime time.Time        `json:"restoreTime,omitzero"`
+	EndedAccess []RestoreFinding `json:"endedAccess,omitempty" doc:"how far the record of ended access reaches, and what the restore has ended again"`
 	Differences []RestoreFinding `json:"differences,omitempty" doc:"what nodes, rings and stores know that the backup does not"`
 	Unfinished  []RestoreFinding `json:"unfinished,omitempty" doc:"the processes that were under way in the backup"`
 	Waiting     []string         `json:"waiting,omitempty" doc:"the kinds of work that start when the system resumes"`
 	Repeat      []string         `json:"repeat,omitempty" doc:"lost changes that CSM cannot see, and how to repeat them"`
+
+	EndedAccessTime time.Time `json:"endedAccessTime,omitzero" doc:"until when the record of ended access is complete; absent without a record"`
 
 	Disconnected int `json:"disconnected,omitempty" doc:"how many nodes have no connected agent, so that their differences are unknown"`
 
@@ -57,10 +60,7 @@ type RestoreFinding struct {
 }
 
 var repeatByHand = []string{
-	"revocations: `csm certificate revoke --from FILE --dry-run` reads a saved CRL or audit export; " +
-		"`csm system ledger verify --wait` reads the ledger's keyspace",
-	"removals of users, API keys, role bindings, join tokens, bundles and nodes, and changed passwords",
-	"freezes, suspensions, legal holds, released clusters and changes of `csm backup settings`",
+	"freezes, legal holds, released clusters, stricter templates, policies and approval rules, and changes of `csm backup settings`",
 	"incidents that began after the backup and have ended: `csm notify resolve CHANNEL KEY`",
 }
 
@@ -71,6 +71,9 @@ func (s Service) Report(ctx context.Context) (RestoreReport, error) {
 		return RestoreReport{State: "none"}, err
 	}
 	r := RestoreReport{State: "resumed", Source: status.Source, RestoreTime: status.Time, Repeat: repeatByHand}
+	if err := s.addEndedAccess(ctx, status, &r); err != nil {
+		return r, err
+	}
 	if status.Held {
 		r.State, r.Waiting = "held", s.Waiting
 		if r.Unfinished, err = s.unfinished(ctx, status); err != nil {

@@ -71,7 +71,7 @@ func (s Service) newerBackups(ctx context.Context, status restored.Status) (foun
 		for _, f := range files {
 			h := f.Header
 			isLater := h.Index > status.SourceIndex() && status.Source != "backup "+h.ID
-			if h.SystemID == s.SystemID && isLater && h.Created.Before(status.Time) {
+			if h.SystemID == s.SystemID && isLater && h.Index < status.Index {
 				newer = append(newer, h.ID)
 			}
 		}

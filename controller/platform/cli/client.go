@@ -90,9 +90,7 @@ func (c *client) order() []int {
 
 func newClient(c Context, g *ui.Global) (*client, error) {
 	if len(c.Servers) == 0 {
-		return nil, fault.New(fault.Invalid, "no-server", "no controller is named").
-			Do("run `csm login USER --server HOST --ca-pin sha256:…`; with a client certificate, see `csm context set --help`. " +
-				"If you have no controller yet, `csm-controller dev` starts a trial")
+		return nil, fault.New(fault.Invalid, "no-server", "no controller is named").Do("%s", loginAdvice(controllerFiles...))
 	}
 	cl := &client{g: g}
 	for _, s := range c.Servers {

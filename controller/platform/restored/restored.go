@@ -86,3 +86,12 @@ func ErrRehearsal() *fault.Error {
 	return fault.New(fault.Refused, "rehearsal", "this is a rehearsal copy: it is read-only and reaches no node or cluster").
 		Do("use the original system; to replace it, restore again without --rehearsal")
 }
+
+// EraIndex returns the first index after the newest restore or recovery, or 0.
+func EraIndex(ctx context.Context, q state.Querier) (uint64, error) {
+	if in, err := state.InForce(ctx, q, schemaEras); !in {
+		return 0, err
+	}
+	era, err := members.LastEra(ctx, q)
+	return era.Index, err
+}

@@ -275,8 +275,10 @@ func (b *batch) attempt(l *raft.Log, a *Apply) (reply []byte, refusal, answer *f
 	}
 	b.w.Wrote = false
 	b.w.written.begin(b.trackedTables(e.Kind))
+	b.w.journal.rows.begin(b.journalTables())
 	reply, err = b.handle(a, e)
 	b.w.written.end()
+	b.w.journal.rows.end()
 	if n := b.w.Settle(); n > 0 {
 		b.store.log.Error("internal error: a handler left rows open", "kind", e.Kind, "rows", n)
 	}
@@ -308,6 +310,8 @@ func (b *batch) attempt(l *raft.Log, a *Apply) (reply []byte, refusal, answer *f
 		}
 		reply, a.touched, a.entering = nil, nil, nil
 		refusal, answer = b.verdict(l, e, err)
+	} else if err := b.writeJournal(a); err != nil {
+		return nil, nil, nil, fmt.Errorf("%s: %w", e.Kind, err)
 	}
 	if b.careful {
 		if err := b.exec("RELEASE command"); err != nil {

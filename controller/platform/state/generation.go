@@ -94,6 +94,9 @@ func (s *Store) openGeneration(ctx context.Context, number uint64) (*generation,
 		if err := upgrade(ctx, g.writer, s.schema, s.clock.Now()); err != nil {
 			return h, err
 		}
+		if err := g.writer.openJournal(ctx, s.opts.Modules); err != nil {
+			return h, err
+		}
 		if _, err := g.writer.ExecContext(ctx, "UPDATE local_meta SET clean = 0, node_id = ? WHERE id = 1", s.opts.NodeID); err != nil {
 			return h, broken(err)
 		}

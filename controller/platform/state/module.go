@@ -29,6 +29,8 @@ type Module struct {
 	SystemTables string
 	// AccessTables are those of its tables that decide who may do what, separated by spaces. See Store.CheckAuthorized.
 	AccessTables string
+	// Journal is empty in most modules. Only one module may watch a table.
+	Journal Journal
 	// DeleteTenant runs in the command that deletes a tenant. It does what TenantData cannot declare: it refuses, records events, or
 	// deletes rows that do not name the tenant.
 	DeleteTenant func(a *Apply, tenant string) error

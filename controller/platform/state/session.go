@@ -23,6 +23,7 @@ type session struct {
 	written rowLog
 	indexed openBlock
 	access  accessWrites
+	journal journalWriter
 	// inForce holds the schemas that a reader has seen in force, where they stay. It is nil in the writer, which may roll back.
 	inForce map[int]bool
 	// results is nil outside of View.
@@ -83,6 +84,7 @@ func (s *session) keepLists(shared *derived.Shared, verify bool) error {
 	return s.Hook(func(change sqlite.SQLitePreUpdateData) {
 		s.lists.NoteChange(change)
 		s.written.note(change)
+		s.journal.rows.note(change)
 		s.access.note(change.TableName)
 	}, func() {
 		s.lists.Forget()

@@ -91,7 +91,9 @@ var own = Module{Name: "state", TenantData: []TenantData{
 		Readable: "Audit events: time, type, result, actor, source address, resource names and changed values; reasons that a resource " +
 			"listed here keeps, or that a controller outside recorded; whole events from before the binding",
 		Kept: "the audit log is complete until retention removes its oldest part, and outcomes expire"},
+	{Tables: "local_journal", Readable: "Access that has ended since the oldest backup: the names of users, credentials and nodes",
+		Kept: "a restore of that backup must end it again"},
 	{Tables: "audit_events", Kept: "the shredding of the tenant's keys makes them unreadable",
 		Protected: "Audit events after the binding: reasons, subjects of application certificates, and the text of refused requests"},
 }, SystemTables: `meta local_meta migrations local_migrations local_since finalized_schema schema_rebuild schema_cursor
-	revision_times audit_bounds`}
+	revision_times audit_bounds local_journal_start`}

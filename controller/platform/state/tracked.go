@@ -80,8 +80,7 @@ func (l *rowLog) values(ctx context.Context, q Querier) (before, after events.Va
 	before, after = events.Values{}, events.Values{}
 	for _, name := range slices.Sorted(maps.Keys(l.writes)) {
 		t := l.tables[name]
-		columns, err := Collect(ctx, q, func(row Scanner) (c column, err error) { return c, row.Scan(&c.name, &c.key) },
-			"SELECT name, pk > 0 FROM pragma_table_info(?) ORDER BY cid", name)
+		columns, err := readColumns(ctx, q, name)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -101,6 +100,11 @@ func (l *rowLog) values(ctx context.Context, q Querier) (before, after events.Va
 type column struct {
 	name string
 	key  bool
+}
+
+func readColumns(ctx context.Context, q Querier, table string) ([]column, error) {
+	return Collect(ctx, q, func(row Scanner) (c column, err error) { return c, row.Scan(&c.name, &c.key) },
+		"SELECT name, pk > 0 FROM pragma_table_info(?) ORDER BY cid", table)
 }
 
 // netWrites returns the first and the last version of each row, by primary key. The result does not depend on the order

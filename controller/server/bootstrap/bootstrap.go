@@ -65,6 +65,9 @@ func Command(load func(*cobra.Command) (settings.Config, error)) *cobra.Command 
 		if b.log, err = b.cfg.Log.Logger(cli.Of(cmd).Err); err != nil {
 			return err
 		}
+		if err := makeBackupFolder(b.cfg); err != nil {
+			return err
+		}
 		return b.run(cmd.Context())
 	}
 	return c

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
 	"github.com/cassandra-security-manager/csm/internal/shell"
@@ -128,12 +130,12 @@ func (f folder) claim(port int) error {
 
 // refuseIfRestorable keeps a new trial from replacing the only recovery share that opens the backups of a lost one.
 func (f folder) refuseIfRestorable() error {
-	backups, _ := os.ReadDir(f.file("backups")) // offerBackups has just created it
+	backups, _ := backup.Search(context.Background(), s3.Config{}, f.file("backups")) // offerBackups has just created it
 	if _, err := os.Stat(f.recoveryFile()); errors.Is(err, fs.ErrNotExist) || len(backups) == 0 {
 		return nil
 	}
 
-	restore := shell.Join("csm-controller", "backup", "restore", f.file("backups/"+backups[len(backups)-1].Name()),
+	restore := shell.Join("csm-controller", "backup", "restore", backups[len(backups)-1].Path,
 		"--recovery-share", f.recoveryFile(), "--config", f.configFile())
 	return fault.New(fault.Conflict, "folder-in-use", "%s has backups, but the controller's data is gone", f).
 		Do("restore it with `%s`; or, for a new trial, delete that folder or name another with --dir", restore)

@@ -58,7 +58,7 @@ type Work struct {
 func (w *Work) NewestBackup(ctx context.Context) (newest backup.Backup, err error) {
 	all, err := w.Backups.List(ctx)
 	for _, b := range all {
-		if b.Usable() && b.Created.After(newest.Created) {
+		if b.Usable() && b.Index >= newest.Index {
 			newest = b
 		}
 	}

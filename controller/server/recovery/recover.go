@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/stopped"
@@ -239,6 +240,8 @@ func answering(ctx context.Context, others []members.Member) []string {
 type RecoverResult struct {
 	RecoverPlan
 	Era uint64 `json:"era"`
+	// EndedAccess is what a shared folder or a bucket knew beyond this controller's state.
+	EndedAccess ended.Report `json:"endedAccess"`
 }
 
 // Recover makes this controller the only member, with the state that it has. Use it when the majority is permanently
@@ -286,11 +289,18 @@ func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *sl
 	if o.RolledBack {
 		cause = restored.FromDisk
 	}
+	if err := r.Domain.Keyring.Unseal(ctx); err != nil {
+		return res, err
+	}
+	record := r.ReadRecord(ctx)
 	era, err := r.Begin(ctx, []*clusterv1.Member{p}, cause, nil, recoverer)
 	if err != nil {
 		return res, err
 	}
 	res.Era = era.Era
+	if res.EndedAccess, err = r.EndAccess(ctx, record, recoverer); err != nil {
+		return res, err
+	}
 
 	if o.Rehearsal { // before the stop is deleted, so that no interruption leaves a folder that serves
 		s.in.Rehearsal = true

@@ -3,6 +3,7 @@ package recovery
 
 import (
 	"context"
+	"crypto"
 	"encoding/hex"
 	"errors"
 	"log/slog"
@@ -16,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -44,6 +46,8 @@ type RestoreOptions struct {
 	Rehearsal bool
 	// NewSystemKey is "hsm", "vault" or "any" to replace a system CA whose key is lost, and says where to make the new key.
 	NewSystemKey string
+	// UndoEndedAccess leaves the record of ended access unused, to undo a mistaken revocation or removal.
+	UndoEndedAccess bool
 	// Step is called with a description of each step before it starts. Optional.
 	Step func(string)
 }
@@ -65,6 +69,10 @@ type RestoreResult struct {
 	// MissingSegments counts the archive segments that were not restored. ArchiveProblem is set if their bucket failed.
 	MissingSegments int    `json:"missingSegments,omitempty"`
 	ArchiveProblem  string `json:"archiveProblem,omitempty"`
+	// EndedAccess says how far the record reaches, and what the restore has ended again.
+	EndedAccess ended.Report `json:"endedAccess"`
+	// Newer lists the backups beside this one that hold a later state.
+	Newer []string `json:"newerBackups,omitempty"`
 }
 
 const restorer = "restore"
@@ -117,8 +125,11 @@ func Restore(ctx context.Context, cfg settings.Config, opt RestoreOptions, log *
 	in := datadir.Installation{SystemID: file.Header.SystemID, NodeID: uuid.NewString(), Name: cfg.Name, Rehearsal: opt.Rehearsal}
 	res.SystemID, res.Controller, res.APIAddress = in.SystemID, in.Name, cfg.APIAddress()
 	res.Backup, res.Index, res.Created = file.Header.ID, file.Header.Index, file.Header.Created
-	w := &restoration{cfg: cfg, dir: d, in: in, recovery: recovery, log: log, step: opt.Step, res: &res, newSystemKey: opt.NewSystemKey}
-	if err := w.run(ctx, scratch, backup.File{Header: file.Header, Path: opt.File, Size: file.Size}); err != nil {
+	w := &restoration{cfg: cfg, dir: d, in: in, recovery: recovery, log: log, step: opt.Step, res: &res, newSystemKey: opt.NewSystemKey,
+		undoEndedAccess: opt.UndoEndedAccess}
+	located.Header, located.Size = file.Header, file.Size
+	res.Newer = located.Newer(ctx)
+	if err := w.run(ctx, scratch, located); err != nil {
 		return res, errors.Join(wrongShare(err), d.Abandon())
 	}
 	return res, errors.Join(d.Finish(in), os.Remove(d.Path(datadir.RestoringFile)), os.RemoveAll(scratch))
@@ -143,18 +154,16 @@ type restoration struct {
 	step     func(string)
 	res      *RestoreResult
 
-	newSystemKey string
+	newSystemKey    string
+	undoEndedAccess bool
 }
 
 func (w *restoration) run(ctx context.Context, scratch string, from backup.File) error {
-	r, err := era.Open(ctx, w.cfg, w.in, server.Modules(), scratch, w.recovery, keyring.RecoveryRecipient, 0, w.log)
+	r, err := w.open(ctx, scratch)
 	if err != nil {
 		return err
 	}
 	defer r.Store.Close()
-	if err := r.Domain.Keyring.Unseal(ctx); err != nil {
-		return err
-	}
 	id, kek, err := setup.CreateKeys(w.dir, w.cfg)
 	if fault.HasReason(err, "no-custodians") {
 		return fault.New(fault.Invalid, "no-custodians", "the restored controller has a new key, which no custodians can open yet").
@@ -164,20 +173,9 @@ func (w *restoration) run(ctx context.Context, scratch string, from backup.File)
 	if err != nil {
 		return err
 	}
-	key, err := datadir.KeyHash(id.Key.Public())
-	if err != nil {
+	if err := w.begin(ctx, r, id.Key, kek.Public(), from); err != nil {
 		return err
 	}
-	w.res.Fingerprint = hex.EncodeToString(key[:])
-	w.step("giving the keys to " + w.in.Name + " and taking them from the previous controllers")
-	self := &clusterv1.Member{Name: w.in.Name, Id: w.in.NodeID, Address: w.cfg.ClusterAddress(), Region: w.cfg.Region,
-		Zone: w.cfg.Zone, Key: key[:],
-		KekPublic: kek.Public(), Version: cli.Version}
-	era, err := r.Begin(ctx, []*clusterv1.Member{self}, restored.FromBackup, &from, restorer)
-	if err != nil {
-		return err
-	}
-	w.res.Era, w.res.Removed = era.Era, era.Removed
 	if w.res.Pin, err = w.identify(ctx, r, id); err != nil {
 		return err
 	}
@@ -189,19 +187,63 @@ func (w *restoration) run(ctx context.Context, scratch string, from backup.File)
 	return r.Install(ctx, w.dir, ccfg)
 }
 
-// identify gives the new controller a certificate of the system CA, which the state holds.
-func (w *restoration) identify(ctx context.Context, r *era.Era, id *datadir.Identity) (pin string, err error) {
-	csr, err := certificate.NewRequest(id.Key, certificate.Names{})
+// open opens the state in dir, and its data keys.
+func (w *restoration) open(ctx context.Context, dir string) (*era.Era, error) {
+	r, err := era.Open(ctx, w.cfg, w.in, server.Modules(), dir, w.recovery, keyring.RecoveryRecipient, 0, w.log)
 	if err != nil {
-		return "", err
+		return nil, err
+	}
+	if err := r.Domain.Keyring.Unseal(ctx); err != nil {
+		return nil, errors.Join(err, r.Store.Close())
+	}
+	return r, nil
+}
+
+// begin makes the controller with these keys the only one, and ends the access that has ended since the backup.
+func (w *restoration) begin(ctx context.Context, r *era.Era, identityKey crypto.Signer, kekPublic []byte, from backup.File) error {
+	key, err := datadir.KeyHash(identityKey.Public())
+	if err != nil {
+		return err
+	}
+	w.res.Fingerprint = hex.EncodeToString(key[:])
+
+	w.step("reading the record of ended access")
+	record := r.ReadRecord(ctx, from.Place())
+	if w.undoEndedAccess {
+		record = backup.Record{Problems: []string{"the record was left unused on request (--undo-ended-access)"}}
+	}
+
+	w.step("giving the keys to " + w.in.Name + " and taking them from the previous controllers")
+	self := &clusterv1.Member{Name: w.in.Name, Id: w.in.NodeID, Address: w.cfg.ClusterAddress(), Region: w.cfg.Region,
+		Zone: w.cfg.Zone, Key: key[:], KekPublic: kekPublic, Version: cli.Version}
+	era, err := r.Begin(ctx, []*clusterv1.Member{self}, restored.FromBackup, &from, restorer)
+	if err != nil {
+		return err
+	}
+	w.res.Era, w.res.Removed = era.Era, era.Removed
+
+	w.res.EndedAccess, err = r.EndAccess(ctx, record, restorer)
+	return err
+}
+
+// issueIdentity returns a certificate of the system CA, which the state holds.
+func (w *restoration) issueIdentity(ctx context.Context, r *era.Era, key crypto.Signer) (chain, bundle [][]byte, err error) {
+	csr, err := certificate.NewRequest(key, certificate.Names{})
+	if err != nil {
+		return nil, nil, err
 	}
 	self := identity.ControllerID(w.in.TrustDomain(), w.in.Name)
 	stop, err := w.prepareSystemCA(ctx, r.Domain, self)
 	if err != nil {
-		return "", err
+		return nil, nil, err
 	}
 	defer stop()
-	chain, bundle, err := r.Domain.Issuance.IssueIdentity(ctx, self, csr, restorer, "restore-"+w.res.Fingerprint[:32])
+	return r.Domain.Issuance.IssueIdentity(ctx, self, csr, restorer, "restore-"+w.res.Fingerprint[:32])
+}
+
+// identify gives the new controller its certificate.
+func (w *restoration) identify(ctx context.Context, r *era.Era, id *datadir.Identity) (pin string, err error) {
+	chain, bundle, err := w.issueIdentity(ctx, r, id.Key)
 	if err != nil {
 		return "", err
 	}
@@ -225,8 +267,7 @@ func (w *restoration) prepareSystemCA(ctx context.Context, dom *domain.Domain, s
 	}
 
 	stop = func() {}
-	isHeld := func(i authority.Issuer) bool { return i.Holder() != "" && i.State != authority.Retired }
-	if w.newSystemKey != "" || slices.ContainsFunc(system.Issuers, isHeld) {
+	if w.newSystemKey != "" || isHeld(system) {
 		if stop, err = dom.ConnectHolders(ctx, w.cfg, w.log); err != nil {
 			return nil, err
 		}
@@ -245,32 +286,7 @@ func (w *restoration) prepareSystemCA(ctx context.Context, dom *domain.Domain, s
 	return stop, nil
 }
 
-// Inspection describes a backup file.
-type Inspection struct {
-	backup.Header
-	File string `json:"file"`
-	Size int64  `json:"size"`
-	// Whole means that the file's checksum is correct. Verified means that it was also decrypted and fully restored as
-	// a test.
-	Whole    bool `json:"whole"`
-	Verified bool `json:"verified"`
-	// MissingSegments counts the archive segments that a verification found neither in the backup nor in its bucket.
-	MissingSegments int `json:"missingSegments,omitempty"`
-}
-
-// InspectBackup reads a backup's header and checks its checksum, which needs no key. Given keys, it also verifies the
-// content.
-func InspectBackup(ctx context.Context, file backup.File, keys ...age.Identity) (Inspection, error) {
-	h, size, err := file.Inspect(ctx, true)
-	out := Inspection{Header: h, File: file.Path, Size: size, Whole: err == nil}
-	if err != nil || len(keys) == 0 {
-		return out, err
-	}
-	migrations, err := state.Numbers(server.Modules())
-	if err != nil {
-		return out, err
-	}
-	report, err := file.Verify(ctx, "", migrations, keys...)
-	out.Verified, out.MissingSegments = err == nil, len(report.Lacks)
-	return out, err
+// isHeld reports whether an HSM or Vault has a key of the CA.
+func isHeld(ca *authority.Authority) bool {
+	return slices.ContainsFunc(ca.Issuers, func(i authority.Issuer) bool { return i.Holder() != "" && i.State != authority.Retired })
 }

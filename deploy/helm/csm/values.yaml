@@ -14,6 +14,7 @@ replicas: 3
 root: lab
 
 # Keys of controller.yaml (docs/reference/configuration.md). The chart sets name, advertise, data_dir, join_peers and metrics.
+# Without backup.to or backup.destinations, each controller keeps the backups of three days on its volume.
 config:
   region: default
 

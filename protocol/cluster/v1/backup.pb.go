@@ -492,6 +492,200 @@ func (x *SetBackupSettings) GetRevision() uint64 {
 	return 0
 }
 
+type GetBackupFileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetBackupFileRequest) Reset() {
+	*x = GetBackupFileRequest{}
+	mi := &file_cluster_v1_backup_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetBackupFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetBackupFileRequest) ProtoMessage() {}
+
+func (x *GetBackupFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_backup_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetBackupFileRequest.ProtoReflect.Descriptor instead.
+func (*GetBackupFileRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_backup_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *GetBackupFileRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+type GetBackupFileResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Chunk         []byte                 `protobuf:"bytes,1,opt,name=chunk,proto3" json:"chunk,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetBackupFileResponse) Reset() {
+	*x = GetBackupFileResponse{}
+	mi := &file_cluster_v1_backup_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetBackupFileResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetBackupFileResponse) ProtoMessage() {}
+
+func (x *GetBackupFileResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_backup_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetBackupFileResponse.ProtoReflect.Descriptor instead.
+func (*GetBackupFileResponse) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_backup_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *GetBackupFileResponse) GetChunk() []byte {
+	if x != nil {
+		return x.Chunk
+	}
+	return nil
+}
+
+type CopyBackupFileRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The controller that wrote the file.
+	Controller string `protobuf:"bytes,2,opt,name=controller,proto3" json:"controller,omitempty"`
+	// Size of the file in bytes, and its SHA-256.
+	Size          int64  `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`
+	Sha256        []byte `protobuf:"bytes,4,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyBackupFileRequest) Reset() {
+	*x = CopyBackupFileRequest{}
+	mi := &file_cluster_v1_backup_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyBackupFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyBackupFileRequest) ProtoMessage() {}
+
+func (x *CopyBackupFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_backup_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyBackupFileRequest.ProtoReflect.Descriptor instead.
+func (*CopyBackupFileRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_backup_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *CopyBackupFileRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *CopyBackupFileRequest) GetController() string {
+	if x != nil {
+		return x.Controller
+	}
+	return ""
+}
+
+func (x *CopyBackupFileRequest) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *CopyBackupFileRequest) GetSha256() []byte {
+	if x != nil {
+		return x.Sha256
+	}
+	return nil
+}
+
+type CopyBackupFileResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyBackupFileResponse) Reset() {
+	*x = CopyBackupFileResponse{}
+	mi := &file_cluster_v1_backup_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyBackupFileResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyBackupFileResponse) ProtoMessage() {}
+
+func (x *CopyBackupFileResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_backup_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyBackupFileResponse.ProtoReflect.Descriptor instead.
+func (*CopyBackupFileResponse) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_backup_proto_rawDescGZIP(), []int{10}
+}
+
 var File_cluster_v1_backup_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_backup_proto_rawDesc = "" +
@@ -530,7 +724,22 @@ const file_cluster_v1_backup_proto_rawDesc = "" +
 	"\x02to\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x02to\x12\x19\n" +
 	"\bevery_ns\x18\x02 \x01(\x03R\aeveryNs\x12\x12\n" +
 	"\x04keep\x18\x03 \x01(\x03R\x04keep\x12\x1a\n" +
-	"\brevision\x18\x04 \x01(\x04R\brevisionBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"\brevision\x18\x04 \x01(\x04R\brevision\".\n" +
+	"\x14GetBackupFileRequest\x12\x16\n" +
+	"\x02id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x02id\"7\n" +
+	"\x15GetBackupFileResponse\x12\x1e\n" +
+	"\x05chunk\x18\x01 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x10R\x05chunk\"\x8b\x01\n" +
+	"\x15CopyBackupFileRequest\x12\x16\n" +
+	"\x02id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x02id\x12&\n" +
+	"\n" +
+	"controller\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b?R\n" +
+	"controller\x12\x12\n" +
+	"\x04size\x18\x03 \x01(\x03R\x04size\x12\x1e\n" +
+	"\x06sha256\x18\x04 \x01(\fB\x06\xea\xe0\x18\x02\b R\x06sha256\"\x18\n" +
+	"\x16CopyBackupFileResponse2\xd0\x01\n" +
+	"\rBackupService\x12^\n" +
+	"\rGetBackupFile\x12$.csm.cluster.v1.GetBackupFileRequest\x1a%.csm.cluster.v1.GetBackupFileResponse0\x01\x12_\n" +
+	"\x0eCopyBackupFile\x12%.csm.cluster.v1.CopyBackupFileRequest\x1a&.csm.cluster.v1.CopyBackupFileResponseBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_backup_proto_rawDescOnce sync.Once
@@ -544,24 +753,32 @@ func file_cluster_v1_backup_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_backup_proto_rawDescData
 }
 
-var file_cluster_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_cluster_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_cluster_v1_backup_proto_goTypes = []any{
-	(*BeginEra)(nil),          // 0: csm.cluster.v1.BeginEra
-	(*EraReply)(nil),          // 1: csm.cluster.v1.EraReply
-	(*RaiseTargets)(nil),      // 2: csm.cluster.v1.RaiseTargets
-	(*RecordBackup)(nil),      // 3: csm.cluster.v1.RecordBackup
-	(*ForgetBackup)(nil),      // 4: csm.cluster.v1.ForgetBackup
-	(*DescribeBackup)(nil),    // 5: csm.cluster.v1.DescribeBackup
-	(*SetBackupSettings)(nil), // 6: csm.cluster.v1.SetBackupSettings
-	(*Member)(nil),            // 7: csm.cluster.v1.Member
+	(*BeginEra)(nil),               // 0: csm.cluster.v1.BeginEra
+	(*EraReply)(nil),               // 1: csm.cluster.v1.EraReply
+	(*RaiseTargets)(nil),           // 2: csm.cluster.v1.RaiseTargets
+	(*RecordBackup)(nil),           // 3: csm.cluster.v1.RecordBackup
+	(*ForgetBackup)(nil),           // 4: csm.cluster.v1.ForgetBackup
+	(*DescribeBackup)(nil),         // 5: csm.cluster.v1.DescribeBackup
+	(*SetBackupSettings)(nil),      // 6: csm.cluster.v1.SetBackupSettings
+	(*GetBackupFileRequest)(nil),   // 7: csm.cluster.v1.GetBackupFileRequest
+	(*GetBackupFileResponse)(nil),  // 8: csm.cluster.v1.GetBackupFileResponse
+	(*CopyBackupFileRequest)(nil),  // 9: csm.cluster.v1.CopyBackupFileRequest
+	(*CopyBackupFileResponse)(nil), // 10: csm.cluster.v1.CopyBackupFileResponse
+	(*Member)(nil),                 // 11: csm.cluster.v1.Member
 }
 var file_cluster_v1_backup_proto_depIdxs = []int32{
-	7, // 0: csm.cluster.v1.BeginEra.members:type_name -> csm.cluster.v1.Member
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	11, // 0: csm.cluster.v1.BeginEra.members:type_name -> csm.cluster.v1.Member
+	7,  // 1: csm.cluster.v1.BackupService.GetBackupFile:input_type -> csm.cluster.v1.GetBackupFileRequest
+	9,  // 2: csm.cluster.v1.BackupService.CopyBackupFile:input_type -> csm.cluster.v1.CopyBackupFileRequest
+	8,  // 3: csm.cluster.v1.BackupService.GetBackupFile:output_type -> csm.cluster.v1.GetBackupFileResponse
+	10, // 4: csm.cluster.v1.BackupService.CopyBackupFile:output_type -> csm.cluster.v1.CopyBackupFileResponse
+	3,  // [3:5] is the sub-list for method output_type
+	1,  // [1:3] is the sub-list for method input_type
+	1,  // [1:1] is the sub-list for extension type_name
+	1,  // [1:1] is the sub-list for extension extendee
+	0,  // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_backup_proto_init() }
@@ -576,9 +793,9 @@ func file_cluster_v1_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_backup_proto_rawDesc), len(file_cluster_v1_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   11,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_cluster_v1_backup_proto_goTypes,
 		DependencyIndexes: file_cluster_v1_backup_proto_depIdxs,

@@ -159,6 +159,44 @@ func (*ResumeRestore) Descriptor() ([]byte, []int) {
 	return file_cluster_v1_restore_proto_rawDescGZIP(), []int{2}
 }
 
+// EndAccessAgain repeats the next part of the record of ended access on a restored state. Only the process that restores knows
+// this command, and it holds the record. Replies Empty.
+type EndAccessAgain struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndAccessAgain) Reset() {
+	*x = EndAccessAgain{}
+	mi := &file_cluster_v1_restore_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndAccessAgain) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndAccessAgain) ProtoMessage() {}
+
+func (x *EndAccessAgain) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_restore_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndAccessAgain.ProtoReflect.Descriptor instead.
+func (*EndAccessAgain) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_restore_proto_rawDescGZIP(), []int{3}
+}
+
 var File_cluster_v1_restore_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_restore_proto_rawDesc = "" +
@@ -170,7 +208,8 @@ const file_cluster_v1_restore_proto_rawDesc = "" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12\"\n" +
 	"\aretired\x18\x02 \x03(\fB\b\xea\xe0\x18\x04\b \x10@R\aretired\x12%\n" +
 	"\tauthority\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\tauthority\"\x0f\n" +
-	"\rResumeRestoreBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"\rResumeRestore\"\x10\n" +
+	"\x0eEndAccessAgainBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_restore_proto_rawDescOnce sync.Once
@@ -184,11 +223,12 @@ func file_cluster_v1_restore_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_restore_proto_rawDescData
 }
 
-var file_cluster_v1_restore_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_cluster_v1_restore_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_cluster_v1_restore_proto_goTypes = []any{
-	(*SettleRestore)(nil), // 0: csm.cluster.v1.SettleRestore
-	(*FollowRing)(nil),    // 1: csm.cluster.v1.FollowRing
-	(*ResumeRestore)(nil), // 2: csm.cluster.v1.ResumeRestore
+	(*SettleRestore)(nil),  // 0: csm.cluster.v1.SettleRestore
+	(*FollowRing)(nil),     // 1: csm.cluster.v1.FollowRing
+	(*ResumeRestore)(nil),  // 2: csm.cluster.v1.ResumeRestore
+	(*EndAccessAgain)(nil), // 3: csm.cluster.v1.EndAccessAgain
 }
 var file_cluster_v1_restore_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
@@ -209,7 +249,7 @@ func file_cluster_v1_restore_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_restore_proto_rawDesc), len(file_cluster_v1_restore_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -120,7 +120,7 @@ var ownWords = map[string]string{
 	"csm-controller":                "admin bootstrap config dev help init join manual offline ready recover reset-identity unseal version",
 	"csm-controller admin":          "add",
 	"csm-controller backup":         "restore restore-archive",
-	"csm-controller backup restore": "--new-system-key",
+	"csm-controller backup restore": "--new-system-key --undo-ended-access",
 	"csm-controller config":         "check",
 	"csm-controller dev":            "--all-interfaces",
 	"csm-controller offline":        "issue",

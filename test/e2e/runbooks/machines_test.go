@@ -171,7 +171,7 @@ func backupOld(o operator) {
 
 func (o operator) backups() string { return filepath.Join(o.p.Dir, "backups") }
 
-// files are the backups that lie there, and whatever else does.
+// files are the backups that lie there, and whatever else does, apart from the record of ended access.
 func (o operator) files() []string {
 	o.t.Helper()
 	entries, err := os.ReadDir(o.backups())
@@ -180,7 +180,9 @@ func (o operator) files() []string {
 	}
 	var out []string
 	for _, e := range entries {
-		out = append(out, filepath.Join(o.backups(), e.Name()))
+		if !strings.Contains(e.Name(), ".csmended") {
+			out = append(out, filepath.Join(o.backups(), e.Name()))
+		}
 	}
 	return out
 }

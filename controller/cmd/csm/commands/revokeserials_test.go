@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/server/recovery"
 )
 
@@ -42,6 +43,12 @@ func TestRevocationsAfterTheBackupAreRepeated(t *testing.T) {
 	u.prints(0, "certificate revoke ~/audited.pem --why keyCompromise --yes")
 	u.awaits("audit export", "keyCompromise")
 	u.prints(0, "audit export --out ~/audit.jsonl")
+	u.stop()
+	record, err := filepath.Glob(filepath.Join(folder, "*"+backup.RecordExtension))
+	u.must(err)
+	for _, file := range record { // as if only the backup had been copied off the controller
+		u.must(os.Remove(file))
+	}
 	u.restoreFrom(filepath.Join(folder, id+".csmbackup"))
 
 	u.prints(0, "certificate revoke --from ~/saved.crl --dry-run", "would revoke: 2", "does not know")

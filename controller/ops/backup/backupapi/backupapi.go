@@ -30,8 +30,10 @@ func Feature(d Deps) feature.Feature {
 		Conditions:  d.conditions,
 		Metrics:     []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{{Name: "make backups", AfterRestore: feature.Live, Run: d.Backups.Run},
-			{Name: "check backup files", AfterRestore: feature.Live, Every: backup.CheckEvery, Run: d.Backups.CheckFiles}},
-		Jobs: d.Backups.JobKinds(),
+			{Name: "check backup files", AfterRestore: feature.Live, Every: backup.CheckEvery, Run: d.Backups.CheckFiles},
+			{Name: "record ended access", AfterRestore: feature.Live, Run: d.Backups.KeepRecord}},
+		Peers: d.Backups.Serve,
+		Jobs:  d.Backups.JobKinds(),
 	}
 }
 

@@ -21,7 +21,7 @@ type Backup struct {
 	ETag       string      `json:"etag"`
 	Revision   uint64      `json:"revision"`
 	CreateTime time.Time   `json:"createTime"`
-	State      string      `json:"state" enum:"running,ready,failed" doc:"also failed while its file is missing or damaged"`
+	State      string      `json:"state" enum:"running,ready,failed" doc:"also failed while its file is missing or damaged, and after a failed verification"`
 	Controller string      `json:"controller" doc:"that wrote it"`
 	Location   string      `json:"location" doc:"file on that controller, or on what it mounts, or s3://BUCKET/KEY"`
 	Index      uint64      `json:"index" doc:"of the newest entry in it"`
@@ -53,8 +53,11 @@ func (s *api) lockOf(b backup.Backup) *BackupLock {
 }
 
 func (s *api) backupOf(b backup.Backup) Backup {
+	if !b.Usable() {
+		b.Verified = time.Time{}
+	}
 	return Backup{Name: resource.Backup(b.ID), UID: b.ID, ETag: rest.Etag(b.Revision), Revision: b.Revision,
-		CreateTime: b.Created, State: b.State, Controller: b.Controller,
+		CreateTime: b.Created, State: b.ShownState(), Controller: b.Controller,
 		Location: b.Location, Index: b.Index, Size: b.Size, SHA256: hex.EncodeToString(b.SHA256), Version: b.Version,
 		Scheduled: b.Scheduled, Job: b.Job,
 		VerifyTime: b.Verified, Problem: b.Problem, Lock: s.lockOf(b), OldShare: b.OldShare, Notes: b.Notes()}
@@ -72,11 +75,11 @@ func (s *api) list(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutp
 	if err != nil {
 		return nil, err
 	}
-	name := func(b backup.Backup) string { return b.ID }
+	name := backup.Backup.SortKey // the order of the names, unless a clock was wrong
 	all = rest.ByName(all, name)
 	return rest.Paged(ctx, s.API, in.List, s.backupOf, func(token string) ([]backup.Backup, string, error) {
 		if newestFirst {
-			all = slices.DeleteFunc(all, func(b backup.Backup) bool { return token != "" && b.ID >= token })
+			all = slices.DeleteFunc(all, func(b backup.Backup) bool { return token != "" && name(b) >= token })
 			slices.Reverse(all)
 			token = ""
 		}

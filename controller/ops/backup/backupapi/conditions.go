@@ -35,7 +35,7 @@ var (
 		Doc: "Five minutes after a new CA key, no verified backup has it."})
 	backupUnusable = health.Define(health.Kind{Type: "backup-unusable", Scope: health.System,
 		Severity: health.Warning, Worst: health.Error, Check: health.CheckControllers, Runbook: "backup-old",
-		Doc: "Backups cannot be written, found or opened. It is an error if no verified backup is left."})
+		Doc: "Backups or the record of ended access cannot be written, copied or opened. It is an error if no verified backup is left."})
 )
 
 // conditions reports a missing, lost or old backup, and a controller that cannot make one.
@@ -52,6 +52,8 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	if f := d.Backups.Obstacle(target); f != nil && !d.Env.Rehearsal {
 		own = append(own, backupUnusable.On(resource.Controller(d.Env.Controller), "%s makes no backups while it leads: %s",
 			d.Env.Controller, f.Message).Do(f.Remedy))
+	} else if f := d.Backups.Shortfall(); f != nil {
+		own = append(own, backupUnusable.On(resource.Controller(d.Env.Controller), "%s", f.Message).Do(f.Remedy))
 	}
 	var newest backup.Backup
 	if i := slices.IndexFunc(all, func(k backup.Backup) bool { return k.Usable() || k.Lost() }); i >= 0 {
@@ -81,6 +83,8 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 			Fix("keep the previous share, and run {}", create)
 	case last.IsZero():
 		c = noBackup.On("system", "there is no verified backup yet").Fix("run {}", create)
+	case newest.IsMisdated:
+		c = backupOld.On("system", "the age of the last verified backup is unknown, because a wrong clock has dated it").Fix("run {}", create)
 	case now.Sub(last) > limit:
 		c = backupOld.On("system", "the last verified backup was made %s", cli.Ago(now, last)).From(last).
 			Fix("`csm backup list` shows what failed; {} makes one now", create)

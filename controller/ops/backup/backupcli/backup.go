@@ -72,7 +72,7 @@ func list(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		slices.Reverse(items) // the id begins with the time
+		slices.Reverse(items) // the controller lists the oldest first
 		slices.Reverse(raws)
 		return s.Print(ui.View{Object: doc, Items: raws, Table: table(s, items)})
 	})
@@ -88,7 +88,7 @@ func create(a *cli.App) *cobra.Command {
 		if err != nil || s.DryRun {
 			return err
 		}
-		return follow(s, raw, b, time.Time{})
+		return follow(s, raw, b, time.Time{}, 0)
 	})
 }
 
@@ -103,22 +103,23 @@ func verify(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return follow(s, raw, b, b.VerifyTime)
+		return follow(s, raw, b, b.VerifyTime, b.Revision)
 	})
 }
 
-// follow prints a backup. With --wait it first waits until the backup fails or is verified after the time since.
-func follow(s *cli.Session, raw json.RawMessage, b api.Backup, since time.Time) error {
+// follow prints a backup. With --wait it first waits until the backup fails or is verified after the time since. A problem
+// counts only after the revision was, because an earlier verification may have failed.
+func follow(s *cli.Session, raw json.RawMessage, b api.Backup, since time.Time, was int) error {
 	ctx, stop := s.WaitContext()
 	defer stop()
-	was, job := b.Revision, jobscli.Watch{Job: b.Job}
+	job := jobscli.Watch{Job: b.Job}
 	var jobFailure error
 	for s.Wait && !s.DryRun {
 		if b.VerifyTime.After(since) && b.Problem != "" {
 			return fault.New(fault.Partial, "backup-incomplete", "backup %s %s", resource.Last(b.Name), b.Problem).
 				Do("everything else can be restored from it; see `csm status`, and make another backup afterwards")
 		}
-		if b.State == "failed" || b.Revision > was && b.Problem != "" {
+		if b.Revision > was && b.Problem != "" {
 			return fault.New(fault.Internal, "backup-failed", "%s: %s", resource.Last(b.Name), b.Problem).
 				Do("the log of %s says more; earlier backups are untouched", b.Controller)
 		}

@@ -33,7 +33,7 @@ func restore(a *cli.App) *cobra.Command {
 			return fault.New(fault.Refused, "backup-failed", "backup %s cannot be restored: %s", id, b.Problem).
 				Do("choose a ready one from `csm backup list`; for a copy of its file, see `csm-controller backup restore --help`")
 		}
-		text := fmt.Sprintf(`# What was written after entry %d (%s) will be lost: certificates issued since are unknown, revocations since are undone.
+		text := fmt.Sprintf(`# What was written after entry %d (%s) will be lost, but revocations and ended access stay in force.
 # 1. stop every controller:                  systemctl stop csm-controller
 # 2. on %s, set the old folder aside and restore with the recovery share:
 csm-controller reset-identity --dry-run

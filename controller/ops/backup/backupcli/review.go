@@ -67,6 +67,7 @@ func reportText(r api.RestoreReport) string {
 			b.WriteString("  none found\n")
 		}
 	}
+	findings("Access that ended after the backup", r.EndedAccess)
 	findings("Differences from the backup", r.Differences)
 	if r.State != "resumed" {
 		findings("Unfinished in the backup", r.Unfinished)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/stopped"
@@ -39,12 +41,16 @@ type Era struct {
 	Store  *state.Store
 	log    *privateLog
 	Domain *domain.Domain
+
+	repeater *ended.Repeater
 }
 
 // privateLog applies commands to a state that only this process has. The first command has the index members.EraStart.
 type privateLog struct {
 	store *state.Store
 	term  uint64
+	// floor is the highest index that the lost period is known to have had.
+	floor uint64
 
 	mu    sync.Mutex
 	index uint64
@@ -77,7 +83,7 @@ func (l *privateLog) Propose(ctx context.Context, p state.Proposal) (state.Resul
 		return state.Result{}, err
 	}
 	if l.index == 0 {
-		l.index = members.EraStart(l.store.Applied(), now)
+		l.index = members.EraStart(max(l.store.Applied(), l.floor), now)
 	} else {
 		l.index++
 	}
@@ -92,12 +98,14 @@ func (l *privateLog) Propose(ctx context.Context, p state.Proposal) (state.Resul
 // term above both term and the state's own.
 func Open(ctx context.Context, cfg settings.Config, in datadir.Installation, modules []state.Module, dir string, kek *keyring.KEK,
 	recipient string, term uint64, log *slog.Logger) (*Era, error) {
+	repeater := &ended.Repeater{}
+	modules = append(slices.Clone(modules), repeater.Module())
 	store, err := state.Open(ctx,
 		state.Options{Dir: dir, ClusterID: in.SystemID, NodeID: in.NodeID, Modules: modules, Logger: log, Checked: true})
 	if err != nil {
 		return nil, err
 	}
-	r := &Era{cfg: cfg, in: in, Store: store, log: &privateLog{store: store, term: max(term, store.AppliedTerm()) + 1}}
+	r := &Era{cfg: cfg, in: in, Store: store, repeater: repeater, log: &privateLog{store: store, term: max(term, store.AppliedTerm()) + 1}}
 	r.Domain = domain.AssembleOn(cfg, keyring.New(store, r.log, kek, recipient), store, r.log, metrics.New(), clockwork.NewRealClock())
 	return r, nil
 }

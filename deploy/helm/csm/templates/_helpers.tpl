@@ -26,6 +26,14 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 {{- $_ := set $defaults "pki_url" (join "," $urls) }}
 {{- end }}
+{{- /* Backups go to each controller's volume, unless the values provide for another place. */}}
+{{- $backup := .Values.config.backup | default dict }}
+{{- $hasPlace := or (hasKey $backup "to") (hasKey $backup "destinations") }}
+{{- range .Values.extraVolumeMounts }}{{ $hasPlace = or $hasPlace (hasPrefix "/var/backups" .mountPath) }}{{ end }}
+{{- if not $hasPlace }}
+{{- $_ := set $defaults "backup" (dict "to" "file:///var/lib/csm/backups" "every" "6h") }}
+{{- if not (hasKey $backup "keep") }}{{ $_ := set $defaults.backup "keep" 12 }}{{ end }}
+{{- end }}
 {{- merge $fixed (deepCopy .Values.config) $defaults | toYaml }}
 {{- end }}
 

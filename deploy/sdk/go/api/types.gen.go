@@ -575,7 +575,7 @@ type Backup struct {
 	Scheduled  bool        `json:"scheduled"`
 	SHA256     string      `json:"sha256,omitzero"`
 	Size       int64       `json:"size"`  // bytes
-	State      string      `json:"state"` // also failed while its file is missing or damaged (known values: running, ready, failed)
+	State      string      `json:"state"` // also failed while its file is missing or damaged, and after a failed verification (known values: running, ready, failed)
 	UID        string      `json:"uid"`
 	VerifyTime time.Time   `json:"verifyTime,omitzero"` // when it was last decrypted, restored for a trial and read to its end
 	Version    string      `json:"version,omitzero"`    // of the controller that wrote it
@@ -3554,14 +3554,16 @@ type RestoreFinding struct {
 }
 
 type RestoreReport struct {
-	Differences  []RestoreFinding `json:"differences,omitzero"`  // what nodes, rings and stores know that the backup does not
-	Disconnected int64            `json:"disconnected,omitzero"` // how many nodes have no connected agent, so that their differences are unknown
-	Repeat       []string         `json:"repeat,omitzero"`       // lost changes that CSM cannot see, and how to repeat them
-	RestoreTime  time.Time        `json:"restoreTime,omitzero"`
-	Source       string           `json:"source,omitzero"`
-	State        string           `json:"state"`               // none: the system was not restored (known values: none, held, resumed, rehearsal)
-	Unfinished   []RestoreFinding `json:"unfinished,omitzero"` // the processes that were under way in the backup
-	Waiting      []string         `json:"waiting,omitzero"`    // the kinds of work that start when the system resumes
+	Differences     []RestoreFinding `json:"differences,omitzero"`     // what nodes, rings and stores know that the backup does not
+	Disconnected    int64            `json:"disconnected,omitzero"`    // how many nodes have no connected agent, so that their differences are unknown
+	EndedAccess     []RestoreFinding `json:"endedAccess,omitzero"`     // how far the record of ended access reaches, and what the restore has ended again
+	EndedAccessTime time.Time        `json:"endedAccessTime,omitzero"` // until when the record of ended access is complete; absent without a record
+	Repeat          []string         `json:"repeat,omitzero"`          // lost changes that CSM cannot see, and how to repeat them
+	RestoreTime     time.Time        `json:"restoreTime,omitzero"`
+	Source          string           `json:"source,omitzero"`
+	State           string           `json:"state"`               // none: the system was not restored (known values: none, held, resumed, rehearsal)
+	Unfinished      []RestoreFinding `json:"unfinished,omitzero"` // the processes that were under way in the backup
+	Waiting         []string         `json:"waiting,omitzero"`    // the kinds of work that start when the system resumes
 }
 
 type ResumeBody struct {
