@@ -97,7 +97,7 @@ type Backups struct {
 	life     context.Context
 	stop     context.CancelFunc
 
-	// fetching is held while a file is copied from another controller. prunedFor is the newest backup that pruneCopies has seen.
+	// fetching is held while a file is copied from another controller. prunedFor names the records that pruneCopies has seen.
 	fetching  sync.Mutex
 	prunedFor string
 	recorder  recorder

@@ -172,18 +172,22 @@ func (b *Backups) keepCopies(ctx context.Context, t Target, records []Backup) {
 	b.copyProblem.Store(problem)
 }
 
-// pruneCopies follows the writer of the newest backup, which has pruned its own folder and the records. It runs once for each backup.
+// pruneCopies follows the writer of the newest backup, which has pruned its own folder and the records. It runs again only when those change.
 func (b *Backups) pruneCopies(ctx context.Context, t Target, records []Backup) {
 	i := slices.IndexFunc(records, Backup.Usable)
-	if i < 0 || records[i].Controller == b.Controller || records[i].ID == b.prunedFor || t.Keep <= 0 {
+	if i < 0 || records[i].Controller == b.Controller || t.Keep <= 0 {
 		return
 	}
-	newest := records[i]
+	newest, seen := records[i], fmt.Sprint(records[i].ID, len(records))
+	if seen == b.prunedFor {
+		return
+	}
+
 	files, err := b.prunableFiles(ctx, t)
 	if err != nil || !slices.ContainsFunc(files, func(f File) bool { return f.Header.ID == newest.ID }) {
 		return // the folder's own problem is reported, and the next round has the file
 	}
-	b.prunedFor = newest.ID
+	b.prunedFor = seen
 	_, _ = t.dest.stage(ctx, b.clock.Now()) // it cannot fail for a folder, and removes what interrupted copies have left
 
 	excess := len(files) - t.Keep

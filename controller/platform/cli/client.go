@@ -90,7 +90,7 @@ func (c *client) order() []int {
 
 func newClient(c Context, g *ui.Global) (*client, error) {
 	if len(c.Servers) == 0 {
-		return nil, fault.New(fault.Invalid, "no-server", "no controller is named").Do("%s", loginAdvice(controllerFiles...))
+		return nil, fault.New(fault.Invalid, "no-server", "no controller is named").Do("%s", loginAdvice(controllerConfig))
 	}
 	cl := &client{g: g}
 	for _, s := range c.Servers {

@@ -1,18 +1,22 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 )
 
 func TestAControllersHostIsNotAdvisedATrial(t *testing.T) {
-	present, missing := t.TempDir(), filepath.Join(t.TempDir(), "missing")
+	for config, wantTrial := range map[string]bool{"name: csm2\nadvertise: 10.0.0.2\n": false, "# advertise: csm1.example\n": true} {
+		path := filepath.Join(t.TempDir(), "controller.yaml")
+		if err := os.WriteFile(path, []byte(config), 0o600); err != nil {
+			t.Fatal(err)
+		}
 
-	if got := loginAdvice(missing, present); strings.Contains(got, "trial") || !strings.Contains(got, "csm-controller admin add") {
-		t.Errorf("on a controller's host: got %q, want admin add and no trial", got)
-	}
-	if got := loginAdvice(missing); !strings.Contains(got, "trial") {
-		t.Errorf("on another host: got %q, want the trial", got)
+		got := loginAdvice(path)
+		if strings.Contains(got, "trial") != wantTrial || !strings.Contains(got, "csm-controller admin add") {
+			t.Errorf("with %q: got %q, want admin add, and a trial: %t", config, got, wantTrial)
+		}
 	}
 }

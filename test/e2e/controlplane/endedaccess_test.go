@@ -79,6 +79,11 @@ func keyOf(name string) string {
 	return "csm user apikey create key --user " + name + " > " + name + ".key\n"
 }
 
+// withPlan confirms a command that needs the hash of its plan.
+func withPlan(command string) string {
+	return command + " --plan $(" + command + " --dry-run 2>&1 | sed -n 's/^plan \\([0-9a-f]*\\):.*/\\1/p')"
+}
+
 const onFirst = "csm-controller --config csm1/controller.yaml "
 
 var ways = []way{
@@ -120,7 +125,7 @@ func TestARestoreLetsNoOneBackIn(t *testing.T) {
 
 	w.must(w.cluster("prod"))
 	kept, removed, suspended := w.host("kept"), w.host("removed"), w.host("suspended")
-	var token struct{ Name string }
+	var token struct{ Name, Token string }
 	w.must(w.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/clusters/prod/joinTokens", map[string]any{"node": "n9", "ips": []string{"127.0.0.1"}}, &token))
 	admin.Run(t, userWith("back", "viewer")+userWith("barred", "viewer")+"csm user disable barred --yes")
 	for _, way := range ways {
@@ -135,7 +140,7 @@ func TestARestoreLetsNoOneBackIn(t *testing.T) {
 	for _, way := range ways {
 		admin.Run(t, way.end)
 	}
-	admin.Run(t, `csm node remove prod/removed --reason gone --yes
+	admin.Run(t, withPlan("csm node remove prod/removed --reason gone")+`
 		csm node suspend prod/suspended --reason doubt --yes
 		csm cluster revoke-token `+filepath.Base(token.Name)+` -c prod --yes
 		csm user disable back --yes
@@ -162,41 +167,46 @@ func TestARestoreLetsNoOneBackIn(t *testing.T) {
 	if err != nil || !strings.Contains(out, "the record is complete until") || strings.Contains(out, "warning") {
 		t.Fatalf("restore: %v\n%s", err, out)
 	}
-	t.Log(out)
 	w.must(survivor.Start())
 	w.must(w.Wait(t.Context(), 1))
 	w.Controllers = []*controllers.Controller{survivor}
 	admin = w.as("admin")
 
 	for _, way := range append(ways, way{name: "barred", use: logInAs("barred")}) {
-		const refused, unauthenticated, notFound = 3, 4, 8
-		if out, code := w.as(way.name).Try(t, way.use); code != refused && code != unauthenticated && code != notFound {
+		const refused, unauthenticated = 3, 7
+		if out, code := w.as(way.name).Try(t, way.use); code != refused && code != unauthenticated {
 			t.Errorf("%s: got exit code %d, want a refusal:\n%s", way.name, code, out)
-		} else {
-			t.Logf("%s: %s", way.name, out)
 		}
 	}
 	w.as("back").Run(t, logInAs("back"))
 	w.checkListed(admin.Run(t, "csm ca crl root --pem 2>/dev/null"), "stolen.pem", "late.pem")
-	if out := admin.Run(t, "csm cluster join-tokens prod"); !regexp.MustCompile(`n9.*revoked`).MatchString(out) && strings.Contains(out, "n9") {
-		t.Errorf("the revoked join token is open again:\n%s", out)
-	}
 
 	kept.await("back", func(v nodeView) bool { return v.Agent.Connected })
-	for h, want := range map[*host]string{removed: "revoked", suspended: "suspended"} {
-		h.kill()
-		w.must(os.Remove(h.log))
-		h.start()
-		w.eventually(func() error {
-			if log := process.Tail(h.log, 50); !strings.Contains(log, "is "+want) {
-				return fmt.Errorf("the agent of %s was not told that it is %s:\n%s", h.name, want, log)
-			}
-			return nil
-		})
-	}
+	removed.restartUntil("is revoked")
+	suspended.restartUntil("is suspended")
+	removed.kill()
+	w.must(os.RemoveAll(filepath.Join(removed.dir, "state")))
+	w.must(os.WriteFile(filepath.Join(removed.dir, "token"), []byte(token.Token), 0o600))
+	removed.restartUntil("token-revoked")
+
 	if review := admin.Run(t, "csm backup review"); !strings.Contains(review, "the record is complete until") || !strings.Contains(review, "disabled users") {
 		t.Errorf("the review does not say what has ended:\n%s", review)
 	}
+}
+
+// restartUntil starts the agent again, and waits for a text in its log.
+func (h *host) restartUntil(want string) {
+	h.w.t.Helper()
+	h.kill()
+	h.w.must(os.Remove(h.log))
+	h.start()
+
+	h.w.eventually(func() error {
+		if log := process.Tail(h.log, 50); !strings.Contains(log, want) {
+			return fmt.Errorf("the log of %s lacks %q:\n%s", h.name, want, log)
+		}
+		return nil
+	})
 }
 
 // lastOutput returns all that a controller's commands of one group have printed.
@@ -266,6 +276,7 @@ func TestLosingOneControllerLosesNoBackupAndNoLogin(t *testing.T) {
 
 	w.backup(lost)
 	older, newer := w.backup(lost), w.backup(lost)
+	awaitFiles(second, older, newer)
 	w.wipe(lost)
 	w.must(os.RemoveAll(backupsOf(lost)))
 	w.must(os.Remove(w.AdminFile))
@@ -280,9 +291,8 @@ func TestLosingOneControllerLosesNoBackupAndNoLogin(t *testing.T) {
 		added, err = second.Command(t.Context(), "admin", "add", "rescue", "--out", filepath.Join(w.Dir, "rescue.pem"))
 		return err
 	})
-	console.Run(t, regexp.MustCompile(`csm context set.*`).FindString(added)+"\ncsm system remove csm1 --reason lost --yes")
+	console.Run(t, regexp.MustCompile(`csm context set.*`).FindString(added)+"\n"+withPlan("csm system remove csm1 --reason lost"))
 
-	awaitFiles(second, older, newer)
 	awaitFiles(third, older, newer)
 	w.must(os.Truncate(filepath.Join(backupsOf(third), filepath.Base(older.Location)), 100))
 	w.eventually(func() error {
