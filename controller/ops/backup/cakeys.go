@@ -20,9 +20,12 @@ type KeyChange struct {
 }
 
 // ReadNewestKey implements Options.NewestKey. A key in an HSM or Vault counts too, because a restore needs its reference.
+// A key that a wrong clock has dated in the future does not hide later ones.
 func ReadNewestKey(ctx context.Context, q state.Querier) (c KeyChange, err error) {
-	_, err = state.Found(q.QueryRowContext(ctx, `SELECT create_time, revision FROM keys WHERE instr(name, '/authorities/')
-		UNION ALL SELECT create_time, revision FROM issuers ORDER BY 1 DESC, 2 DESC LIMIT 1`).Scan(state.Millis(&c.Time), &c.Revision))
+	_, err = state.Found(q.QueryRowContext(ctx, `WITH k AS (SELECT create_time, revision FROM keys WHERE instr(name, '/authorities/')
+		UNION ALL SELECT create_time, revision FROM issuers)
+		SELECT create_time, revision FROM k WHERE create_time >= (SELECT coalesce(max(create_time), 0) FROM k, meta WHERE create_time <= clock)
+		ORDER BY revision DESC LIMIT 1`).Scan(state.Millis(&c.Time), &c.Revision))
 	return c, err
 }
 

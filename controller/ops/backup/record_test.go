@@ -121,9 +121,11 @@ func TestAHarmedRecordIsReportedAndThenRepaired(t *testing.T) {
 	stranger.must(err)
 
 	for name, harm := range map[string]func(content []byte) []byte{
-		"cut":     func(content []byte) []byte { return content[:len(content)-1] },
-		"changed": func(content []byte) []byte { return slices.Replace(content, len(content)/2, len(content)/2+1, ^content[len(content)/2]) },
-		"forged":  func([]byte) []byte { return forged },
+		"cut": func(content []byte) []byte { return content[:len(content)-1] },
+		"changed": func(content []byte) []byte {
+			return slices.Replace(content, len(content)/2, len(content)/2+1, ^content[len(content)/2])
+		},
+		"forged": func([]byte) []byte { return forged },
 	} {
 		r := startRecording(t, 0)
 		r.end(1001)

@@ -162,7 +162,7 @@ func (b *Backups) writeRecord(ctx context.Context, t Target, horizon uint64, isS
 	b.recordedMs.Store(last.TimeMs)
 
 	for i, f := range files {
-		if spans[i].Through >= horizon || f.name == last.fileName(b.SystemID) {
+		if spans[i].Through > horizon || f.name == last.fileName(b.SystemID) {
 			continue
 		}
 		if err := f.remove(ctx); err != nil && !fault.HasReason(err, s3.Locked) && !errors.Is(err, os.ErrNotExist) {

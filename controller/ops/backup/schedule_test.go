@@ -30,6 +30,7 @@ func TestWhenABackupIsDue(t *testing.T) {
 		"the first":                  {nil, time.Hour, true},
 		"young enough":               {[]Backup{ago(Ready, 59*time.Minute)}, time.Hour, false},
 		"old enough":                 {[]Backup{ago(Ready, 61*time.Minute)}, time.Hour, true},
+		"dated by a wrong clock":     {[]Backup{ago(Ready, -24*time.Hour)}, time.Hour, true},
 		"one runs":                   {[]Backup{ago(Running, 2*time.Hour)}, time.Hour, false},
 		"one ran and was lost":       {[]Backup{ago(Running, 7*time.Hour)}, time.Hour, true},
 		"failed just now":            {[]Backup{ago(Failed, time.Minute), ago(Ready, 2*time.Hour)}, time.Hour, false},
