@@ -23,7 +23,7 @@ const PasswordsNeeded = "passwords-needed"
 // The bounds of RecordMigrationRoles.
 const maxCreated, maxCovered, maxRoleName = 256, 1000, 128
 
-var rolesSet = events.Type{Name: "migration.roles", Severity: events.High, Security: true,
+var rolesSet = events.Type{Name: "migration.roles", Severity: events.Medium, Security: true,
 	Doc: "A migration wrote roles and their passwords on a ring, or retired the role cassandra."}
 
 // RingLogin is a role of Cassandra with its password.
@@ -184,8 +184,12 @@ func applyRoles(a *state.Apply, c *clusterv1.RecordMigrationRoles) (*clusterv1.M
 		return nil, r.errWrongState("setLogins", "it is "+r.State)
 	}
 	a.Touch(state.Updated, r.name)
-	a.Record(rolesSet.On(r.name).With("roles", strings.Join(c.Created, " ")).
-		With("retired", strconv.FormatBool(c.Finished && s.runs(StageRetire))))
+	event := rolesSet.On(r.name).With("roles", strings.Join(c.Created, " ")).With("retired", strconv.FormatBool(c.Finished && s.runs(StageRetire)))
+	if !a.InForce(state.Release13) { // since then, this planned step pages no one
+		event.Severity = events.High
+	}
+	a.Record(event)
+
 	areFirst := !s.RolesWritten
 	s.RolesWritten, s.RolesFinished, r.Progress = true, s.RolesFinished || c.Finished, a.Now.UnixMilli()
 	s.Created, s.Covered = union(s.Created, c.Created, maxCreated), union(s.Covered, c.Covered, maxCovered)

@@ -187,9 +187,22 @@ func (n *Notifier) Test(ctx context.Context, c Channel, actor string) error {
 		err = fault.New(fault.Refused, "delivery-failed", "the test message was not delivered: %v", err).
 			Do("correct the destination, or the channel with `csm notify update %s`", c.ShortName())
 		e = e.Failed(err)
+	} else if c.Delivered.IsZero() {
+		n.noteFirstDelivery(ctx, c)
 	}
 	n.Events.Record(ctx, e)
 	return err
+}
+
+// noteFirstDelivery lets a test message count for the doctor. It moves no position.
+func (n *Notifier) noteFirstDelivery(ctx context.Context, c Channel) {
+	ctx, cancel := context.WithTimeout(ctx, quorumTimeout) // a test also works without a quorum
+	defer cancel()
+
+	delivery := &clusterv1.RecordDelivery{Name: c.Name, Revision: c.Revision, Delivered: true, Problem: c.Problem}
+	if err := n.propose(ctx, c.Name, delivery, "system"); err != nil {
+		n.Logger.Warn("failed to record that a channel has delivered its test message", "channel", c.Name, "error", err)
+	}
 }
 
 var channelFailing = health.Define(health.Kind{Type: "channel-failing", Scope: health.Anywhere,

@@ -14,18 +14,24 @@ import (
 
 // WouldPage reports whether a working channel that people read would get a critical condition of this type on a resource.
 func WouldPage(ctx context.Context, store *state.Store, alertType, name string) (bool, error) {
+	pagers, err := Pagers(ctx, store, alertType, name)
+	return len(pagers) > 0, err
+}
+
+// Pagers returns the channels that WouldPage counts. They are not failing, but may never have delivered anything.
+func Pagers(ctx context.Context, store *state.Store, alertType, name string) ([]Channel, error) {
 	all, err := Channels.All(ctx, store)
 	if err != nil {
-		return false, fmt.Errorf("list channels: %w", err)
+		return nil, fmt.Errorf("list channels: %w", err)
 	}
 
 	e := alert.Raised.On(name).With(alert.DetailType, alertType)
 	e.Severity, e.Tenant = events.High, events.TenantOf(name)
 	selects := func(r *clusterv1.ChannelRule) bool { return len(r.Owners) == 0 && matches(r, e) }
 
-	return slices.ContainsFunc(all, func(c Channel) bool {
+	return slices.DeleteFunc(all, func(c Channel) bool {
 		reachesPeople := c.Problem == "" && c.kind() != sender.Heartbeat && !c.kind().IsSIEM()
 		inScope := c.tenant() == "" || c.tenant() == e.Tenant
-		return reachesPeople && inScope && slices.ContainsFunc(c.Spec.Rules, selects)
+		return !reachesPeople || !inScope || !slices.ContainsFunc(c.Spec.Rules, selects)
 	}), nil
 }

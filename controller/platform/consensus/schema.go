@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -22,6 +23,8 @@ const (
 	pieceTime  = 150 * time.Millisecond
 	fewestRows = 10
 	mostRows   = 1000
+	// stalledAfter is the time without a copied piece after which the status reports the change.
+	stalledAfter = 2 * time.Minute
 )
 
 // completeSchema runs on the leader and brings finalized migrations and alterations into force.
@@ -76,6 +79,8 @@ func (n *Node) changeSchema(ctx context.Context, number int) error {
 	if err := n.store.TrySchema(number); err != nil {
 		return err
 	}
+	progress := time.Now()
+	reportStall := func(cause string) { n.schemaFailed.Store(new(describeStall(number, time.Since(progress), cause))) }
 	for rows := fewestRows; ; {
 		began := time.Now()
 		r, err := state.Reply[*clusterv1.SchemaChanged](ctx, n,
@@ -88,6 +93,11 @@ func (n *Node) changeSchema(ctx context.Context, number int) error {
 			n.cfg.Logger.Info("the schema of the state was changed", "number", number, "rows", r.GetCopied())
 			return nil
 		}
+		if err == nil {
+			progress = time.Now()
+		}
+		reportStall(fmt.Sprint(err))
+
 		rows = nextRows(rows, time.Since(began))
 		for pause := time.Since(began); pause > 0; {
 			select {
@@ -98,9 +108,18 @@ func (n *Node) changeSchema(ctx context.Context, number int) error {
 			// Copy no faster than the disk can write. A WAL backlog would later stall all writers at once.
 			if pause = 0; n.store.Backlogged() {
 				pause = 100 * time.Millisecond
+				reportStall("the write-ahead log of the leader's state stays too large; check its disk, and whether a backup or snapshot hangs")
 			}
 		}
 	}
+}
+
+// describeStall returns the problem of a change whose last piece was copied some time ago, or "" if that is no problem yet.
+func describeStall(number int, since time.Duration, cause string) string {
+	if since < stalledAfter {
+		return ""
+	}
+	return clip.Bytes(fmt.Sprintf("change %d has copied no row for over %.0f minutes: %s", number, stalledAfter.Minutes(), cause), 1024)
 }
 
 // nextRows sizes the next chunk so that it blocks writers for about pieceTime, however fast or busy the machine is.

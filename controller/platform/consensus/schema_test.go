@@ -299,3 +299,11 @@ func TestTheSpareSpaceEndsWhereAControllerNoLongerLeads(t *testing.T) {
 		}
 	}
 }
+
+func TestACopyWithoutProgressBecomesAProblem(t *testing.T) {
+	for since, isProblem := range map[time.Duration]bool{0: false, stalledAfter - time.Second: false, stalledAfter: true} {
+		if got := describeStall(900, since, "no leader"); (got != "") != isProblem {
+			t.Errorf("after %s: got %q, want a problem: %t", since, got, isProblem)
+		}
+	}
+}

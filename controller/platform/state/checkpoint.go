@@ -2,6 +2,7 @@ package state
 
 import (
 	"context"
+	"errors"
 	"os"
 	"time"
 
@@ -134,10 +135,13 @@ func fold(ctx context.Context, g *generation) error {
 }
 
 // hasLargeLog reports whether the WAL file is due to be truncated. Its size says nothing about the length of the WAL,
-// because SQLite restarts a fully copied WAL in place.
+// because SQLite restarts a fully copied WAL in place. A file whose size cannot be read counts as large, because it may be.
 func (g *generation) hasLargeLog() bool {
 	st, err := os.Stat(g.path + "-wal")
-	return err == nil && st.Size() > truncateAbove
+	if err != nil {
+		return !errors.Is(err, os.ErrNotExist)
+	}
+	return st.Size() > truncateAbove
 }
 
 // Backlogged reports whether writes have outrun the checkpoints. Background work, such as a table copy, should pause

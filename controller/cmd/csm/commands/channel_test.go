@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 	"sync/atomic"
+	"strings"
 	"testing"
 	"time"
 )
@@ -99,4 +100,21 @@ func TestAReplaySendsARangeAndThenWhatWasRefused(t *testing.T) {
 		u.prints(2, "notify replay team "+flags)
 	}
 	u.omits("audit search -o json", "t0ken")
+}
+
+func TestOnlyADeliveryClearsTheDoctorsItemOnChannels(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer hook.Close()
+	lacks := func() string { return u.run("doctor").err }
+
+	u.prints(0, "notify settings --yes --allow "+hook.Listener.Addr().String())
+	u.prints(0, "notify create system/pager --type webhook --url "+hook.URL+" --bearer-file "+u.file("token", "t"))
+	u.wantText(lacks(), "csm notify test system/pager")
+
+	u.prints(0, "notify test system/pager")
+	if got := lacks(); strings.Contains(got, "csm notify") {
+		t.Errorf("the doctor still asks for a channel:\n%s", got)
+	}
 }

@@ -95,7 +95,8 @@ func TestRollingBackAllRunsAsksOnceAndCanBeRepeated(t *testing.T) {
 	u.prints(2, all+"secure-1")
 
 	u.prints(0, "migration start -c dev --reason test --plan "+u.find(`--plan (\w+)`, u.prints(0, "migration plan -c dev")))
-	u.prints(0, all+"--dry-run", "is undone", "plaintext")
+	u.prints(0, all+"--dry-run", "is undone", "plaintext", "time: up to", "outage: ")
+	u.omits(all+"--dry-run", "cannot plan a restart")
 	u.prints(3, all) // not confirmed
 	u.omits("migration status -c dev", "the way back")
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/internal/shell"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -56,7 +58,7 @@ func rollBackAll(s *cli.Session) error {
 		return nil
 	}
 
-	if err := s.Confirm(undoing(cluster, runs)); err != nil || s.DryRun {
+	if err := s.Confirm(undoing(cluster, runs, restartOutage(s, cluster))); err != nil || s.DryRun {
 		return err
 	}
 
@@ -85,15 +87,30 @@ func changesSettings(m api.Migration) bool {
 	return m.Goal != "restart" && slices.ContainsFunc(m.Passes, func(p api.MigrationPass) bool { return p.Number > 0 })
 }
 
+// assumedRestart is the time that the plans of migrations allow for one node.
+const assumedRestart = 2 * time.Minute
+
+// restartOutage says what one rolling restart costs now. A rollback must stay possible if the controller cannot tell.
+func restartOutage(s *cli.Session, cluster string) string {
+	p, _, err := cli.Get(s, op.PlanMigration(cluster, api.MigrationBody{Goal: "restart"}))
+	if err != nil || p.Impact == nil || len(p.Passes) == 0 {
+		return "unknown, because CSM cannot plan a restart now"
+	}
+	return p.Impact.Outage
+}
+
 // undoing describes the rollback of these runs for the user's confirmation.
-func undoing(cluster string, runs []api.Migration) cli.Change {
-	c := cli.Change{Verb: "roll back", Name: cluster}
+func undoing(cluster string, runs []api.Migration, outage string) cli.Change {
+	c, restarts := cli.Change{Verb: "roll back", Name: cluster}, 0
 	for _, m := range runs {
+		restarts += len(m.Passes) * len(m.Nodes)
 		c.Etag += m.Name + " "
 		c.Effects = append(c.Effects, fmt.Sprintf("%s is undone; rolling restarts: up to %d", resource.Last(m.Name), len(m.Passes)))
 	}
 
 	c.Effects = append(c.Effects,
+		fmt.Sprintf("time: up to %s, if a restart takes %s", ui.Span(time.Duration(restarts)*assumedRestart), ui.Span(assumedRestart)),
+		"outage: "+outage,
 		"the cluster ends with the settings that it had before, which may be plaintext without logins; the roles stay",
 		"CSM no longer requires the protections that these runs turned on")
 	return c

@@ -17,7 +17,7 @@ var (
 	// ShareOnHost is reported by the controller that sees the file.
 	ShareOnHost = defineLack("recovery-share-on-host", health.Controller, "The recovery share still lies on a controller.")
 
-	noChannel      = defineLack("no-channel", health.System, "No channel would tell a person of a fault of the controllers, or each one is failing.")
+	noChannel      = defineLack("no-channel", health.System, "No channel would tell a person of a fault of the controllers, or each one is failing or has never delivered.")
 	backupsOnHost  = defineLack("backups-on-host", health.System, "Backups go to the controllers' own disks.")
 	noIssuer       = defineLack("no-regional-issuer", health.System, "A region has controllers, but no issuing CA of its own.")
 	fewControllers = defineLack("few-controllers", health.System, "The system has fewer than three controllers that can vote.")
@@ -27,8 +27,9 @@ var (
 type Production struct {
 	// Voters counts the controllers that vote or stand by.
 	Voters int
-	// IsUnpaged is true if no channel of the system works.
-	IsUnpaged bool
+	// IsUnpaged is true unless a channel of the system has delivered, and still works. UntriedChannel is one that might.
+	IsUnpaged      bool
+	UntriedChannel string
 	// LocalBackups is the folder of backups, if it is on the controller's own disk.
 	LocalBackups string
 	// Unserved are the regions of controllers in which no CA issues. Authority is the ID of one that issues elsewhere.
@@ -51,7 +52,9 @@ func (p Production) Lacks() (out []Finding) {
 	for _, c := range p.Shares {
 		add(c)
 	}
-	if p.IsUnpaged {
+	if p.IsUnpaged && p.UntriedChannel != "" {
+		add(noChannel.On("system", "the channel %s has never delivered a message", p.UntriedChannel).Run("csm notify test " + p.UntriedChannel))
+	} else if p.IsUnpaged {
 		add(noChannel.On("system", "no channel would tell a person of a fault").
 			Run("csm notify create system/pager --type pagerduty --secret-file pagerduty.key"))
 	}

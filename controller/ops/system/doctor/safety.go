@@ -23,7 +23,16 @@ var (
 	// SafetyUnknown keeps `csm check safety` from passing.
 	SafetyUnknown = health.Define(health.Kind{Type: "safety-unknown", Scope: health.Cluster, Severity: health.Info,
 		Check: health.CheckSafety, Alerting: health.Never, Doc: "Too much is unknown for a verdict on the cluster's safety."})
+	notJoined = health.Define(health.Kind{Type: "node-not-joined", Scope: health.Node, Severity: health.Info, Advice: true,
+		Check: health.CheckAgents, Alerting: health.Never, Doc: "A node was invited into a cluster that runs, and has not joined."})
 )
+
+// JudgeInvited returns the condition of a node that has not joined.
+func JudgeInvited(node string) health.Condition {
+	return notJoined.On(node, "the node was invited, and no agent has joined").
+		Fix("if it will not come, run `csm node delete "+resource.Short(node)+" --reason ...`; otherwise run the output of {} on it",
+			"csm cluster join-command "+resource.Short(node))
+}
 
 // JudgeSafety returns the condition of a cluster's verdict, if it has one. worst is the rule that decided it, and ofNodes holds the
 // conditions of its nodes.

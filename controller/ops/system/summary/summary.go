@@ -116,11 +116,23 @@ func (f Facts) Safety() (*safety.Verdict, *safety.Rule) {
 	return &verdict, worst
 }
 
+// isRingEnrolled reports whether each member of the ring has an agent. A node that is only invited is then no part of the cluster.
+func (f Facts) isRingEnrolled() bool {
+	joined := 0
+	for _, n := range f.Nodes {
+		if !n.Removed && !n.Pending {
+			joined++
+		}
+	}
+	return f.Members > 0 && joined >= f.Members
+}
+
 // Of summarises a cluster.
 func Of(f Facts) ClusterSummary {
 	s := ClusterSummary{Cluster: f.Cluster.Name, Work: f.Work, NotRunning: map[string]int{}}
+	isEnrolled := f.isRingEnrolled()
 	for _, n := range f.Nodes {
-		if !n.Removed {
+		if !n.Removed && !(n.Pending && isEnrolled) {
 			s.addNode(n)
 		}
 	}

@@ -171,3 +171,14 @@ func TestTheRolesShowADefaultPasswordThatNoAgentHasTried(t *testing.T) {
 		t.Errorf("without an attempt, after the password was retired: got %+v, want no failed rule", got)
 	}
 }
+
+func TestAnInvitedNodeCountsOnlyIfTheRingMayHaveIt(t *testing.T) {
+	for members, want := range map[int]string{0: "unknown", 1: "ok", 2: "unknown"} {
+		f := healthyFacts()
+		f.Members, f.Nodes = members, append(f.Nodes[:1], fleet.Outline{Name: f.Cluster.Name + "/nodes/invited", Pending: true})
+
+		if got := Of(f).Status; got != want {
+			t.Errorf("with %d members: got %s, want %s", members, got, want)
+		}
+	}
+}

@@ -28,8 +28,11 @@ func (d Deps) productionLacks(ctx context.Context, members []consensus.MemberSta
 	if issuers, _ := d.SigningIssuers(ctx); len(issuers) > 0 {
 		p.Unserved, p.Authority = unservedRegions(members, issuers), resource.Last(issuers[0].Authority)
 	}
-	if isPaged, err := notify.WouldPage(ctx, d.Env.Store, health.CheckFailed, "system"); err == nil {
-		p.IsUnpaged = !isPaged
+	if pagers, err := notify.Pagers(ctx, d.Env.Store, health.CheckFailed, "system"); err == nil {
+		p.IsUnpaged = !slices.ContainsFunc(pagers, func(c notify.Channel) bool { return !c.Delivered.IsZero() })
+		if len(pagers) > 0 {
+			p.UntriedChannel = pagers[0].ShortName()
+		}
 	}
 
 	target, _ := d.BackupTarget(ctx)

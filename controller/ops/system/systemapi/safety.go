@@ -92,7 +92,9 @@ func safetyConditions(clusters []summary.Facts) (out []health.Condition) {
 
 		var ofNodes []health.Condition
 		for _, n := range f.Nodes {
-			ofNodes = append(ofNodes, n.Conditions...)
+			if ofNodes = append(ofNodes, n.Conditions...); n.Pending {
+				out = append(out, doctor.JudgeInvited(n.Name))
+			}
 		}
 		for _, c := range doctor.JudgeSafety(f.Cluster.Name, *verdict, worst, ofNodes) {
 			if len(verdict.Failed) == 0 && len(f.Exposures) > 0 {
