@@ -130,6 +130,7 @@ func endings() map[string]ending {
 		"an account gets a new key":     update("acme_accounts", row{"id": "a"}, "jwk = x'01'", "deactivated AND jwk = x''", "acme-account"),
 		"a CA is retired":               update("issuers", row{"state": "active"}, "state = 'retired'", "state = 'active'", "issuer-retired"),
 		"the share is replaced":         update("keks", row{"recipient": "recovery"}, "renewed_ms = 5", "renewed_ms = 0", "recovery-share"),
+		"the share is taken":            update("recovery_shares", row{"public": []byte{1}, "sealed": []byte{2}}, "sealed = NULL", "sealed IS NULL", "waiting-share"),
 		"an agent is revoked":           update("agents", agent, "state = 'revoked'", "state = 'revoked'", "agent-revoked"),
 		"a later agent is revoked": {"nodes", row{"name": "n1", "uid": "u", "incarnation": 1},
 			`INSERT INTO agents VALUES ('u', 2, 'n1', 'active', '', 0, '', NULL, 0, NULL, x'01', 0, '', '', 0, 0, 0, 0); UPDATE agents SET state = 'revoked'`,

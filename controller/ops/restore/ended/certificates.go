@@ -63,6 +63,12 @@ var ofCertificates = []kind{
 	grant{name: "acme-account", what: "ended or rekeyed ACME accounts", table: "acme_accounts", key: "id", end: "deactivated = 1",
 		harmless: "contact order_ms", next: "their clients must register again"}.kind(),
 
+	{name: "waiting-share", what: "recovery shares that a person has taken", table: "recovery_shares", key: "store_ms",
+		find: func(before, after state.Row) state.Row {
+			return when(changed(before, after, "sealed"), after, "public")
+		},
+		repeat: statements("public", `UPDATE recovery_shares SET sealed = NULL WHERE public = ?1 AND sealed IS NOT NULL`)},
+
 	// Only a person can repeat these.
 	{name: "issuer-retired", what: "retired CAs", table: "issuers", key: "name",
 		next: "retire each again, unless resuming does that",

@@ -23,6 +23,9 @@ type grant struct {
 	end string
 }
 
+// creationTimes are harmless in every table. They change when a wrong clock is corrected.
+const creationTimes = " create_time create_ms created_ms"
+
 // A meet returns the most that two values of a column both allow. It returns nil if the column cannot express that.
 type meet func(a, b any) any
 
@@ -40,7 +43,7 @@ func (g grant) find(before, after state.Row) (narrowed state.Row) {
 	}
 
 	for column, old := range before {
-		if equal(old, after[column]) || slices.Contains(strings.Fields(g.harmless), column) {
+		if equal(old, after[column]) || slices.Contains(strings.Fields(g.harmless+creationTimes), column) {
 			continue
 		}
 		meet := g.narrows[column]

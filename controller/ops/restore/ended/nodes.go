@@ -38,7 +38,7 @@ var ofNodes = []kind{
 	blocklist("node-end", "removed, replaced or stolen nodes", "node_ends", "node incarnation cause", "time_ms host_id"),
 
 	grant{name: "join-token", what: "used or revoked join tokens", table: "node_tokens", key: "name", end: "revoked = 1",
-		harmless: "revision", narrows: map[string]meet{"used": greatest, "expires_ms": least}}.kind(),
+		harmless: "revision", narrows: map[string]meet{"used": greatest, "for_running_ring": greatest, "expires_ms": least}}.kind(),
 	{name: "join-request", what: "used or denied join requests", table: "join_requests", key: "name",
 		find: func(before, after state.Row) state.Row {
 			return when(after == nil || changed(before, after, "state"), before, "")

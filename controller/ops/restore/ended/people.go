@@ -69,7 +69,7 @@ var ofPeople = []kind{
 		}},
 
 	grant{name: "role-binding", what: "removed role bindings", table: "role_bindings", key: "subject role scope", next: grantAgain,
-		harmless: "created_by create_time", narrows: map[string]meet{"expire_time": earliest}}.kind(),
+		harmless: "created_by", narrows: map[string]meet{"expire_time": earliest}}.kind(),
 	grant{name: "role", what: "deleted or narrowed roles", table: "custom_roles", key: "name", next: grantAgain,
 		harmless: "description update_time revision", narrows: map[string]meet{"permissions": common, "owner_permissions": common}}.kind(),
 	grant{name: "group-member", what: "removed members of groups", table: "group_members", key: "group_id member", next: grantAgain}.kind(),
