@@ -106,6 +106,37 @@ func TestBackupsInABucket(t *testing.T) {
 	}
 }
 
+func TestTheRecordOfEndedAccessInABucket(t *testing.T) {
+	tier.Full(t)
+	server := seaweedfs.Start(t)
+	for lock, wantVersions := range map[s3.Lock]int{{}: 1, compliance: 3} {
+		c := backup.Config{To: "s3://" + server.NewBucket(t, true) + "/csm", Lock: lock}
+		o, err := c.Options(server.Proxy(t).Config, "testcluster00000")
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := startRecordingIn(t, o)
+
+		for range 3 {
+			r.log.Clock.Advance(time.Minute)
+			r.end(2)
+		}
+
+		r.expectComplete(fmt.Sprint("with the lock ", lock), r.first, 6)
+		files, err := o.Bucket.List(t.Context())
+		r.must(err)
+		record := files[slices.IndexFunc(files, func(f s3.File) bool { return strings.HasSuffix(f.Name, backup.RecordExtension) })]
+		if len(record.Versions) != wantVersions {
+			t.Errorf("with the lock %v: got %d versions, want %d", lock, len(record.Versions), wantVersions)
+		}
+		if lock == compliance {
+			server.Overwrite(t, o.Bucket.Location(record.Name), strings.Repeat("x", 10000))
+			server.Delete(t, o.Bucket.Location(record.Name))
+			r.expectComplete("after it was overwritten and deleted", r.first, 6)
+		}
+	}
+}
+
 func chosenBucket(f bucketFixture) {
 	ctx := f.t.Context()
 	o, err := backup.Config{Destinations: []string{f.to + "/", "s3://missing"}}.Options(f.proxy.Config, "testcluster00000")

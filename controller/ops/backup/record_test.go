@@ -35,9 +35,15 @@ type recording struct {
 	keys    *keyring.Keyring
 	backups *backup.Backups
 	first   backup.Backup
+	place   backup.Place
 }
 
 func startRecording(t *testing.T, keep int) *recording {
+	return startRecordingIn(t, backup.Options{Keep: keep})
+}
+
+// startRecordingIn uses a folder unless o names a bucket.
+func startRecordingIn(t *testing.T, o backup.Options) *recording {
 	f, all := newFixture(t), append([]state.Module{ends, keyring.Module()}, modules...)
 	migrations, err := state.Numbers(all)
 	f.must(err)
@@ -45,8 +51,13 @@ func startRecording(t *testing.T, keep int) *recording {
 
 	r := &recording{fixture: f, keys: keyring.New(f.log.Store, f.log, f.kek, "csm1")}
 	f.must(r.keys.Initialise(t.Context(), "ann", f.recovery.Public()))
-	r.backups = f.controller("csm1", f.log, backup.Options{Folder: f.folder, Keys: r.keys, Keep: keep})
+	o.Folder, o.Keys = f.folder, r.keys
+	r.backups = f.controller("csm1", f.log, o)
 	r.first = r.makeBackup()
+
+	file, err := backup.Locate(t.Context(), o.S3, r.first.Location)
+	f.must(err)
+	r.place = file.Place()
 	return r
 }
 
@@ -65,7 +76,7 @@ func (r *recording) end(n int32) {
 }
 
 func (r *recording) read(after backup.Backup) backup.Record {
-	return backup.ReadRecord(r.t.Context(), []backup.Place{{Folder: r.folder}}, r.keys, "testcluster00000", after.Index)
+	return backup.ReadRecord(r.t.Context(), []backup.Place{r.place}, r.keys, "testcluster00000", after.Index)
 }
 
 func (r *recording) files() []string {

@@ -41,7 +41,7 @@ type scenario struct{ *cluster }
 
 func (s *scenario) awaitThreeVoters(t *testing.T) {
 	s.await(t, `csm system controllers -o json | jq -c '[.items[].state] | sort'`, `["leader","voter","voter"]`)
-	s.await(t, "csm check quorum || true", "voters=3;") // it warns that there is no backup
+	s.await(t, "csm check quorum || true", "voters=3;") // it may warn that there is no backup yet
 }
 
 func (s *scenario) installControllers(t *testing.T) {
