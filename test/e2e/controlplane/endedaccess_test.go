@@ -187,7 +187,7 @@ func TestARestoreLetsNoOneBackIn(t *testing.T) {
 	removed.kill()
 	w.must(os.RemoveAll(filepath.Join(removed.dir, "state")))
 	w.must(os.WriteFile(filepath.Join(removed.dir, "token"), []byte(token.Token), 0o600))
-	removed.restartUntil("token-revoked")
+	removed.restartUntil("this join token was revoked")
 
 	if review := admin.Run(t, "csm backup review"); !strings.Contains(review, "the record is complete until") || !strings.Contains(review, "disabled users") {
 		t.Errorf("the review does not say what has ended:\n%s", review)
