@@ -293,7 +293,7 @@ func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTar
 	f := n.factsOf(s.Name)
 	p := install.Plan{Site: n.site(s), Claim: claim, Generation: t.Generation,
 		Given: len(f.LeafSha256) > 0 && bytes.Equal(f.LeafSha256, t.LeafSha256)}
-	p.NoWayBack = f.GetNotAfter() != nil && !n.now().Before(f.NotAfter.AsTime())
+	p.NoWayBack = f.GetNotAfter() != nil && (!n.now().Before(f.NotAfter.AsTime()) || n.now().Before(n.births[string(f.LeafSha256)]))
 	p.Neighbour = n.neighbour(claim, s.Name)
 	if p.Site.Instance.ChecksPeerIdentity() {
 		p.Peers, p.IsRingListed = n.peers(ctx, p.Site.Instance), len(n.memberAddresses()) > 0

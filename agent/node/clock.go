@@ -67,6 +67,11 @@ func (n *Node) nowLocked() time.Time {
 // explanation, or sends its time if the clock is right.
 func (n *Node) watchClock() {
 	now := read(n.o.Clock)
+	if last := (skew{known: !n.clockRead.mono.IsZero(), from: n.clockRead}); last.set(now).Abs() > maxLeap {
+		n.retrySoon()
+	}
+	n.clockRead = now
+
 	n.mu.Lock()
 	set := n.skew.set(now)
 	if set.Abs() > maxLeap {
@@ -76,5 +81,13 @@ func (n *Node) watchClock() {
 	if set.Abs() > maxLeap {
 		n.log.Warn("this host's clock was changed", "by", set.Round(time.Second).String())
 		n.client.Reconnect()
+	}
+}
+
+// retrySoon ends the pauses after failures, because the clock that was just set may have caused them.
+func (n *Node) retrySoon() {
+	n.renewAt, n.renewTries = time.Time{}, 0
+	for _, a := range n.attempts {
+		a.Again = time.Time{}
 	}
 }

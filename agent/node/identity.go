@@ -86,13 +86,17 @@ func (n *Node) trusts() (out [][]byte) {
 	return out
 }
 
-// renewIdentity renews the agent's own identity when its randomised renewal time has come.
+// renewIdentity renews the agent's own identity when its randomised renewal time has come, or if a wrong clock dated it
+// in the future.
 func (n *Node) renewIdentity(ctx context.Context) {
 	id, now, own := n.folder.Identity(), n.now(), n.o.Clock.Now()
 	n.mu.Lock()
 	connected := n.online.Connected
 	n.mu.Unlock()
-	if id == nil || now.Before(id.RenewAt) && !n.renewalAsked(id) || own.Before(n.renewAt) {
+	if id == nil || own.Before(n.renewAt) {
+		return
+	}
+	if postdated := now.Before(id.Chain[0].NotBefore); !postdated && now.Before(id.RenewAt) && !n.renewalAsked(id) {
 		return
 	}
 	expired := now.After(id.Chain[0].NotAfter)

@@ -159,13 +159,15 @@ type Node struct {
 	renewAt     time.Time
 	// renewTries counts consecutive failed renewals of the identity. renewSaid is the kind of error last logged.
 	renewTries int
-	renewSaid  string
-	published  []byte
-	counters   nodestatus.Counters
-	links      linkWork
-	waits      pollWait
-	migration  migration
-	guard      *guard.Guard
+	// clockRead is when watchClock last ran.
+	clockRead reading
+	renewSaid string
+	published []byte
+	counters  nodestatus.Counters
+	links     linkWork
+	waits     pollWait
+	migration migration
+	guard     *guard.Guard
 
 	mu         stdsync.Mutex
 	online     nodestatus.Link

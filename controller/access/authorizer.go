@@ -29,7 +29,7 @@ type Authorizer struct {
 
 type loadedPolicy struct {
 	*rbac.Policy
-	// newest is the latest create_time that it has seen. The state's clock never goes back.
+	// newest is the latest create_time that it has seen, up to the state's clock. A step of that clock counts as an alteration.
 	newest int64
 	// alterations is how many of them it includes.
 	alterations uint64
@@ -132,7 +132,12 @@ func (a *Authorizer) readGrants(ctx context.Context, q state.Querier, since int6
 		newest = max(newest, app.CreateTime.UnixMilli())
 		facts.Owners[app.Name] = app.Owners
 	}
-	return newest, err
+	if err != nil {
+		return 0, err
+	}
+
+	now, err := state.ReadClock(ctx, q)
+	return min(newest, now.UnixMilli()), err
 }
 
 // Permissions lists the declared permissions, sorted.

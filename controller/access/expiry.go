@@ -37,5 +37,5 @@ func RemoveExpired(ctx context.Context, store *state.Store, log state.Log, now t
 }
 
 func applyExpiry(a *state.Apply, _ *clusterv1.ExpireRoleBindings) (*clusterv1.Empty, error) {
-	return &clusterv1.Empty{}, unbind(a, expired, a.Now.UnixMilli())
+	return &clusterv1.Empty{}, unbind(a, expired, a.SteadyNow().UnixMilli())
 }

@@ -66,7 +66,8 @@ CREATE INDEX applications_scope ON applications (scope);`
 // Module returns this package's tables and commands for the state machine.
 func Module(onDeleteApplication ...ApplicationHook) state.Module {
 	return state.Module{
-		Name: "people",
+		Name:   "people",
+		Redate: []string{state.Redate("role_bindings", "create_time", "expire_time")},
 		Migrations: []state.Migration{{Number: 600, SQL: `
 CREATE TABLE admins (
 	name TEXT NOT NULL PRIMARY KEY,

@@ -19,6 +19,17 @@ func Module(asked ...move.Gates) state.Module {
 	g := gatedHandlers{move.AllGates(asked)}
 	return state.Module{
 		Name: "fleet",
+		Redate: []string{
+			state.Redate("node_tokens", "created_ms", "expires_ms"),
+			state.Redate("moves", "opened_ms", "expires_ms"),
+			state.Redate("moves", "closed_ms"),
+			state.Redate("proof_tasks", "asked_ms", "deadline_ms"),
+			state.Redate("agents", "transition_ms"),
+			state.Redate("ring_seen", "seen_ms"),
+			state.Redate("ring_health", "seen_ms"),
+			state.Redate("ring_looks", "asked_ms"),
+			state.Redate("link_wishes", "wished_ms", "until_ms"),
+		},
 		Migrations: []state.Migration{
 			{Number: 500, SQL: schema},
 			{Number: 510, SQL: trust.JoinSchema},

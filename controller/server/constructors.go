@@ -66,7 +66,7 @@ import (
 func (s Services) system() feature.Feature { return systemapi.Feature(s.systemDeps()) }
 
 func (s Services) systemDeps() systemapi.Deps {
-	return systemapi.Deps{Env: s.Env, Members: s.Quorum, Keyring: s.Keyring, Fleet: s.Fleet, Grace: s.Grace, Health: s.health,
+	return systemapi.Deps{Env: s.Env, Members: s.Quorum, Keyring: s.Keyring, Fleet: s.Fleet, Grace: s.Grace, Health: s.health, Outages: s.Outages,
 		Pin: s.SystemCA.Pin, LastBackup: s.Backups.NewestUsable, Stopping: s.drain.Stopping, AgentAddresses: s.agentAddresses,
 		CapToken: s.Logins.CapToken, Identity: s.Identity.Leaf, Rollouts: s.Rollouts, Rotations: s.Rotations,
 		BackupTarget: s.Backups.Target, SigningIssuers: s.Authorities.SigningIssuers, SharePlaces: datadir.Dir(s.Env.DataDir).SharePlaces(),

@@ -139,7 +139,7 @@ groups:
       severity: critical
     annotations:
       summary: "The clock of the state is ahead: an earlier leader dated writes in the future"
-      description: "New certificates begin late until time has caught up."
+      description: "Tokens last too long until the upgrade is finalized, which sets it back."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/clock-wrong.md
   - alert: CSMDiskLow
     expr: "csm_disk_free_ratio < 0.15"
@@ -419,6 +419,14 @@ groups:
       summary: "More than ten requests for certificates were refused in 15 minutes"
       description: "csm audit search shows who asks for what."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/proof-fails.md
+  - alert: CSMNothingSigned
+    expr: "max(csm_authorities_not_signing) > 0"
+    labels:
+      severity: critical
+    annotations:
+      summary: "A CA signs no certificates"
+      description: "csm doctor names the CA and the cause."
+      runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/ca-expired.md
   - alert: CSMCommitSlow
     expr: "histogram_quantile(0.99, sum by (le, instance) (rate(csm_raft_commit_duration_seconds_bucket[10m]))) > 1"
     for: 10m

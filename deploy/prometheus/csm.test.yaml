@@ -336,7 +336,7 @@ tests:
     - exp_labels: {severity: critical, instance: "csm1:9644", job: "csm"}
       exp_annotations:
         summary: "The clock of the state is ahead: an earlier leader dated writes in the future"
-        description: "New certificates begin late until time has caught up."
+        description: "Tokens last too long until the upgrade is finalized, which sets it back."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/clock-wrong.md
 - name: CSMDiskLow
   interval: 1m
@@ -756,6 +756,20 @@ tests:
         summary: "More than ten requests for certificates were refused in 15 minutes"
         description: "csm audit search shows who asks for what."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/proof-fails.md
+- name: CSMNothingSigned
+  interval: 1m
+  input_series:
+  - series: "csm_authorities_not_signing{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "1x1600"
+  alert_rule_test:
+  - eval_time: 1m
+    alertname: CSMNothingSigned
+    exp_alerts:
+    - exp_labels: {severity: critical}
+      exp_annotations:
+        summary: "A CA signs no certificates"
+        description: "csm doctor names the CA and the cause."
+        runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/ca-expired.md
 - name: CSMCommitSlow
   interval: 1m
   input_series:

@@ -4536,6 +4536,9 @@ components:
           type:
             - array
             - "null"
+        nextPageToken:
+          description: set if more follow
+          type: string
       required:
         - expiries
       type: object
@@ -29419,6 +29422,61 @@ paths:
       tags:
         - vault
       x-csm-permission: vault:rewrap
+  /v1/system:confirmClock:
+    post:
+      operationId: confirmClock
+      parameters:
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/Why'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Status'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Confirm the controllers' time after a jump or a long stop, so that pruning goes on
+      tags:
+        - system
+      x-csm-permission: system:confirmClock
   /v1/system:endGrace:
     post:
       operationId: endGrace
@@ -36937,6 +36995,22 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/consistency'
+        - description: at most so many; all when 0
+          explode: false
+          in: query
+          name: pageSize
+          schema:
+            format: int64
+            maximum: 1000
+            minimum: 0
+            type: integer
+        - description: nextPageToken of the page before
+          explode: false
+          in: query
+          name: pageToken
+          schema:
+            maxLength: 64
+            type: string
       responses:
         "200":
           content:

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -55,13 +56,14 @@ func (g *Global) printCheck(path string, err error, warnings []config.Problem) e
 	r := report{File: path, OK: len(problems) == 0, Problems: append([]config.Problem{}, problems...), Warnings: warnings}
 	text := fmt.Sprintf("%s: good\n", path)
 	if !r.OK {
-		text = ""
+		var lines strings.Builder
 		for _, p := range problems {
-			text += p.String() + "\n"
+			lines.WriteString(p.String() + "\n")
 			if p.Remedy != "" {
-				text += "  do:  " + p.Remedy + "\n"
+				lines.WriteString("  do:  " + p.Remedy + "\n")
 			}
 		}
+		text = lines.String()
 	}
 	if perr := g.Print(View{Object: r, Text: text, Name: func(any) string { return path }}); perr != nil {
 		return perr

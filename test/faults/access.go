@@ -53,13 +53,14 @@ type guests struct {
 	accepted, ended int
 }
 
+var firstUser = map[string]string{"username": "first", "password": password}
+
 // firstLogin waits until the system has its signing key, which the faults of its first seconds would delay.
 func firstLogin(ctx context.Context, api *controllers.API) error {
-	user := map[string]string{"username": "first", "password": password}
-	if err := api.Do(ctx, http.MethodPost, "/v1/system/users", user, nil); err != nil {
+	if err := api.Do(ctx, http.MethodPost, "/v1/system/users", firstUser, nil); err != nil {
 		return fmt.Errorf("create a user: %w", err)
 	}
-	return controllers.Eventually(ctx, 2*time.Minute, func() error { return api.Do(ctx, http.MethodPost, "/v1/auth:login", user, nil) })
+	return controllers.Eventually(ctx, 2*time.Minute, func() error { return api.Do(ctx, http.MethodPost, "/v1/auth:login", firstUser, nil) })
 }
 
 // keepGate grants one access after the other until ctx ends, and ends each a little later.

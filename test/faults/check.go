@@ -149,8 +149,11 @@ func lists(ctx context.Context, client *http.Client, at string, leaf *x509.Certi
 	if err != nil {
 		return fmt.Errorf("%s: %s: %w", at, res.Status, err)
 	}
+	if now := time.Now(); now.Before(list.ThisUpdate) || now.After(list.NextUpdate) {
+		return fmt.Errorf("%s is valid from %s to %s", at, list.ThisUpdate, list.NextUpdate)
+	}
 	for _, r := range list.RevokedCertificateEntries {
-		if r.SerialNumber.Cmp(leaf.SerialNumber) == 0 {
+		if r.SerialNumber.Cmp(leaf.SerialNumber) == 0 && !r.RevocationTime.After(time.Now()) {
 			return nil
 		}
 	}

@@ -167,6 +167,9 @@ func (l *load) refused(what string, err error, statuses ...int) bool {
 			return true
 		}
 	}
+	if l.clocks && p.Status == http.StatusUnauthorized { // by the time of a wrong majority, the client's certificate is invalid
+		return false
+	}
 	if !passing(err) {
 		l.mu.Lock()
 		defer l.mu.Unlock()

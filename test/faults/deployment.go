@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/test/harness/clock"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
 )
 
@@ -27,6 +28,9 @@ type deployment struct {
 	office  *netlab.Host
 	plane   *controllers.Plane
 	keepers []*keeper
+	// agents run only in the seeds that set clocks.
+	agents     *fleetsim.Fleet
+	agentsHand clock.Hand
 }
 
 // newEstate makes a system of n controllers in a folder, and stops it.
@@ -42,6 +46,9 @@ func newEstate(ctx context.Context, dir, bin string, n int) (e *deployment, err 
 	}()
 	e.office = e.lab.Host(n + 1)
 	e.lab.Shape(e.lab.Hosts(), e.lab.Hosts(), netlab.Link{Delay: near})
+	if e.agentsHand, err = clock.NewHand(filepath.Join(dir, "agents.hand")); err != nil {
+		return nil, err
+	}
 	var hands []clock.Hand
 	for i := range n {
 		h, err := clock.NewHand(filepath.Join(dir, fmt.Sprintf("hand%d", i+1)))
@@ -118,10 +125,11 @@ func (e *deployment) end() error {
 			return err
 		}
 	}
-	return nil
+	return e.stopAgents()
 }
 
 func (e *deployment) close() {
+	_ = e.stopAgents() // its folder goes with the others
 	if e.plane != nil {
 		e.plane.Stop()
 	}

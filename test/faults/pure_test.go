@@ -34,7 +34,7 @@ func TestASeedGivesTheSameScheduleEachTime(t *testing.T) {
 			}
 		}
 	}
-	for _, k := range []Kind{Cut, Slow, Kill, Pause, SlowDisk, HungDisk, FullDisk, ClockJump, LostTail} {
+	for _, k := range []Kind{Cut, Slow, Kill, Pause, SlowDisk, HungDisk, FullDisk, ClockJump, SharedJump, LostTail} {
 		if kinds[k] < 50 {
 			t.Errorf("500 seeds have %d of %q", kinds[k], k)
 		}

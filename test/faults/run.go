@@ -36,6 +36,15 @@ func (e *deployment) run(ctx context.Context, s Schedule, bin string) (r Result,
 	if err := e.begin(ctx, bin); err != nil {
 		return r, fmt.Errorf("starting: %w", err)
 	}
+	var ring []node
+	if s.Clocks() {
+		if err = e.startAgents(ctx, s.Seed, bin); err == nil {
+			ring, err = e.servingNodes(ctx)
+		}
+		if err != nil {
+			return r, fmt.Errorf("start the agents: %w", err)
+		}
+	}
 	l, err := newLoad(e.plane)
 	if err != nil {
 		return r, err
@@ -58,12 +67,17 @@ func (e *deployment) run(ctx context.Context, s Schedule, bin string) (r Result,
 	for _, host := range l.hosts {
 		busy.Go(func() { l.observe(working, host) })
 	}
-	err = e.strike(ctx, s)
+	err = e.strike(ctx, s, ring)
 	sleep(ctx, time.Second)
 	stop()
 	busy.Wait()
 	if err != nil {
 		return r, err
+	}
+	if s.Clocks() {
+		if err := e.checkRecovery(ctx, l); err != nil {
+			return r, err
+		}
 	}
 	if err := errors.Join(e.check(ctx, l), e.checkSurvivors(s), judgeClaims(l.observed.claims, l.observed.writes)); err != nil {
 		return r, err
@@ -85,7 +99,7 @@ func (e *deployment) run(ctx context.Context, s Schedule, bin string) (r Result,
 }
 
 // strike makes the faults happen and end.
-func (e *deployment) strike(ctx context.Context, s Schedule) error {
+func (e *deployment) strike(ctx context.Context, s Schedule, ring []node) error {
 	began := time.Now()
 	var net network
 	failed := make(chan error, len(s.Faults))
@@ -100,6 +114,10 @@ func (e *deployment) strike(ctx context.Context, s Schedule) error {
 				sleep(ctx, f.For)
 				net.change(e.lab, f, false)
 				failed <- nil
+				return
+			}
+			if f.Kind == SharedJump {
+				failed <- e.jumpTogether(ctx, f, ring)
 				return
 			}
 			if err := e.keepers[f.Controller-1].suffer(ctx, f); err != nil {

@@ -35,7 +35,7 @@ func newRunner(bin, keep string) (r *runner, err error) {
 	}
 	r.clocked = sync.OnceValues(func() (string, error) {
 		dir := filepath.Join(r.work, "clocked")
-		return dir, clock.Build(dir, "./controller/cmd/csm-controller")
+		return dir, clock.Build(dir, "./controller/cmd/csm-controller", "./test/harness/fleetsim/cmd/fleetsim")
 	})
 	if err := syscall.Mount("tmpfs", r.work, "tmpfs", 0, "mode=700,size=60%"); err != nil {
 		return nil, fmt.Errorf("disks in memory, for which root is needed: %w", err)
@@ -125,6 +125,11 @@ func (e *deployment) save(to string) error {
 	}
 	if err := os.MkdirAll(to, 0o755); err != nil {
 		return err
+	}
+	if e.agents != nil {
+		if err := run("cp", "-r", e.agentsDir(), to); err != nil {
+			return err
+		}
 	}
 	for _, k := range e.keepers {
 		if err := run("cp", k.Log, filepath.Join(to, k.Name+".log")); err != nil {

@@ -23,6 +23,8 @@ const (
 	HungDisk  Kind = "hung disk"
 	FullDisk  Kind = "full disk"
 	ClockJump Kind = "clock jump"
+	// SharedJump is a time server that is wrong for most or all controllers, and perhaps for the agents.
+	SharedJump Kind = "clocks jump"
 	// LostTail comes alone, after all others: with two at once, an acknowledged write may be lost for good.
 	LostTail Kind = "log cut short"
 )
@@ -36,6 +38,9 @@ type Fault struct {
 	For   time.Duration
 	// Controller from 1, for the faults of one.
 	Controller int
+	// Majority are the controllers of a SharedJump. WithAgents moves the clocks of the agents too.
+	Majority   []int
+	WithAgents bool
 	// Links from one controller to another, for those of the network.
 	Links [][2]int
 	// By is how far the clock jumps, or the further delay of a packet.
@@ -49,7 +54,7 @@ func (f Fault) end() time.Duration { return f.At + f.For }
 func (f Fault) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%6.2fs  %5.2fs  %-13s ", f.At.Seconds(), f.For.Seconds(), f.Kind)
-	if f.network() {
+	if f.network() || f.Kind == SharedJump {
 		b.WriteString(f.Shape)
 	} else {
 		fmt.Fprintf(&b, "csm%d", f.Controller)
@@ -79,8 +84,10 @@ func (s Schedule) String() string {
 
 // Clocks reports whether the programs need clocks that can be set.
 func (s Schedule) Clocks() bool {
-	return slices.ContainsFunc(s.Faults, func(f Fault) bool { return f.Kind == ClockJump })
+	return slices.ContainsFunc(s.Faults, Fault.setsClocks)
 }
+
+func (f Fault) setsClocks() bool { return f.Kind == ClockJump || f.Kind == SharedJump }
 
 const (
 	length = 20 * time.Second
@@ -89,7 +96,7 @@ const (
 )
 
 // Generate draws the schedule of a seed. It depends on nothing else. Each fifth seed has five controllers, each third
-// may set clocks, and each fourth ends with a log that lost its tail. Each seventh has only long pauses of disks.
+// sets the clocks of a majority and perhaps single ones, and each fourth ends with a log that lost its tail. Each seventh has only long pauses of disks.
 func Generate(seed uint64) Schedule {
 	r := rand.New(rand.NewPCG(seed, 0x63736d))
 	s := Schedule{Seed: seed, Controllers: 3, Length: length}
@@ -102,6 +109,7 @@ func Generate(seed uint64) Schedule {
 	kinds := []Kind{Cut, Cut, Cut, Slow, Kill, Kill, Pause, SlowDisk, HungDisk, FullDisk}
 	if seed%3 == 0 {
 		kinds = append(kinds, ClockJump, ClockJump, ClockJump)
+		s.Faults = append(s.Faults, sharedJump(r, s.Controllers))
 	}
 	for range 4 + r.IntN(5) {
 		f := Fault{Kind: kinds[r.IntN(len(kinds))], For: least + time.Duration(r.Int64N(int64(most-least)))}
@@ -130,6 +138,25 @@ func Generate(seed uint64) Schedule {
 	return s
 }
 
+// sharedJump draws a jump that lasts long enough for the majority to write with the wrong time.
+func sharedJump(r *rand.Rand, controllers int) Fault {
+	const day = 24 * time.Hour
+	f := Fault{Kind: SharedJump, For: most - time.Duration(r.IntN(3))*time.Second, WithAgents: r.IntN(2) == 0,
+		By: []time.Duration{time.Hour, time.Hour, day, 400 * day, -time.Hour, -day, -400 * day}[r.IntN(7)]}
+	f.At = time.Duration(r.Int64N(int64(length - f.For))).Round(10 * time.Millisecond)
+
+	var names []string
+	size := controllers - r.IntN(controllers/2+1)
+	for _, i := range slices.Sorted(slices.Values(r.Perm(controllers)[:size])) {
+		f.Majority, names = append(f.Majority, i+1), append(names, fmt.Sprint("csm", i+1))
+	}
+	if f.WithAgents {
+		names = append(names, "agents")
+	}
+	f.Shape = strings.Join(names, ", ")
+	return f
+}
+
 // withDiskPauses pauses each disk in turn, which includes the leader's, and then all at once, as shared storage does.
 func withDiskPauses(s Schedule, r *rand.Rand) Schedule {
 	draw := func() time.Duration { return time.Duration(5+r.IntN(26)) * time.Second }
@@ -154,13 +181,12 @@ func (s Schedule) MayEnd(controller int) bool {
 	})
 }
 
-// clashes allows one fault per controller and one wrong clock at a time. With several wrong clocks, the right one
-// cannot be identified.
+// clashes allows one fault per controller and one wrong time at once. With several, no clocks may agree.
 func (f Fault) clashes(g Fault) bool {
 	if f.network() || g.network() || f.At > g.end()+again || g.At > f.end()+again {
 		return false
 	}
-	return f.Controller == g.Controller || f.Kind == ClockJump && g.Kind == ClockJump
+	return f.Controller == g.Controller || f.setsClocks() && g.setsClocks()
 }
 
 // again is how long a controller may take until it works again after a fault of its own.

@@ -49,6 +49,9 @@ func (f Fault) over() time.Duration {
 
 func (f Fault) touches(these uint) bool {
 	in := func(controller int) bool { return these>>(controller-1)&1 == 1 }
+	if f.Kind == SharedJump { // any majority holds one of its controllers
+		return true
+	}
 	if !f.network() {
 		return in(f.Controller)
 	}

@@ -245,6 +245,8 @@ func move(v View) (agentv1.MoveKind, string, string) {
 		return kind, "order-issued", "another CA has signed the next certificate"
 	case v.ClientLost:
 		return kind, "client-lost", "the agent's client certificate for the CQL port is lost"
+	case isPostdated(v):
+		return kind, "not-yet-valid", fmt.Sprintf("the certificate is valid only from %s", s.NotBefore.UTC().Format(time.RFC3339))
 	case expiresSoon(v):
 		return kind, "expires-soon", fmt.Sprintf("the certificate expires on %s", s.NotAfter.UTC().Format(time.DateOnly))
 	}
@@ -272,6 +274,14 @@ func isRenewalDue(v View) bool {
 		return false
 	}
 	return !v.Now.Before(v.Target.RenewAt.AsTime())
+}
+
+// isPostdated reports whether a clock that was ahead dated the leaf. Peers refuse it as they would an expired one.
+func isPostdated(v View) bool {
+	if signing := v.Target.Signing; signing != nil && !signing.OwnLeaf { // only an order can renew it
+		return false
+	}
+	return v.Now.Before(v.Store.NotBefore)
 }
 
 func expiresSoon(v View) bool {

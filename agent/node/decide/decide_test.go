@@ -51,6 +51,9 @@ func TestWhatComesNext(t *testing.T) {
 		{"below the repair floor it is renewed at once", func(v *View) {
 			v.Store.NotBefore, v.Store.NotAfter = at.AddDate(0, 0, -70), at.AddDate(0, 0, 20)
 		}, Install, renew, "expires-soon"},
+		{"a leaf that a wrong clock dated in the future is replaced", func(v *View) {
+			v.Store.NotBefore, v.Store.NotAfter = at.AddDate(0, 0, 1), at.AddDate(0, 0, 91)
+		}, Install, renew, "not-yet-valid"},
 		{"a short-lived leaf is not below the floor from birth", func(v *View) {
 			v.Store.NotBefore, v.Store.NotAfter = at.AddDate(0, 0, -1), at.AddDate(0, 0, 13)
 		}, Rest, 0, "as-wanted"},

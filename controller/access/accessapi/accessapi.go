@@ -55,7 +55,7 @@ var permissions = rest.Permissions{
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Routes: d.routes, Permissions: permissions, Events: access.EventTypes,
 		Loops: []feature.Loop{
-			{Name: "remove expired role bindings", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
+			{Name: "remove expired role bindings", Prunes: true, AfterRestore: feature.Local, Leader: true, Every: time.Minute,
 				Run: func(ctx context.Context) error {
 					return access.RemoveExpired(ctx, d.Env.Store, d.Env.Log, d.Env.Clock.Now())
 				}},

@@ -71,6 +71,8 @@ CREATE INDEX approvals_expiry ON approvals (state, expire_ms);
 func Module() state.Module {
 	return state.Module{
 		Name: "approval",
+		Redate: []string{`UPDATE approvals SET expire_ms = expire_ms - max(create_ms, decide_ms) + ?1,
+			create_ms = min(create_ms, ?1), decide_ms = min(decide_ms, ?1) WHERE max(create_ms, decide_ms) > ?1`},
 		Migrations: []state.Migration{{Number: schemaApprovals, SQL: tables, Opens: "approvals by a second person"},
 			{Number: schemaApprovers, SQL: approverTables,
 				Opens: "two approvers, and approval rules for roles, imported CAs, revocations, nodes and access to data"}},
@@ -246,7 +248,7 @@ func due(ctx context.Context, q state.Querier, now time.Time) ([]string, error) 
 }
 
 func applyExpiry(a *state.Apply, _ *clusterv1.ExpireApprovals) (*clusterv1.Empty, error) {
-	names, err := due(a.Context(), a.Querier(), a.Now)
+	names, err := due(a.Context(), a.Querier(), a.SteadyNow())
 	if err != nil {
 		return nil, err
 	}

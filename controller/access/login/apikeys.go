@@ -268,7 +268,7 @@ func applyAPIKeyUse(a *state.Apply, c *clusterv1.RecordAPIKeyUse) (*clusterv1.Em
 			id); err != nil {
 			return nil, err
 		}
-		if _, err := a.Exec(`UPDATE login_users SET active_time = ? WHERE id = ?`, now, k.User); err != nil {
+		if _, err := a.Exec(`UPDATE login_users SET active_time = max(active_time, ?) WHERE id = ?`, now, k.User); err != nil {
 			return nil, err
 		}
 		if c.Renew {

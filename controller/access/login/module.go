@@ -151,6 +151,17 @@ type Hooks struct {
 func Module(hooks Hooks) state.Module {
 	return state.Module{
 		Name: "login",
+		Redate: []string{
+			state.Redate("login_sessions", "create_time", "expire_time"),
+			state.Redate("login_sessions", "refresh_time", "idle_time"),
+			state.Redate("login_api_keys", "create_time", "expire_time"),
+			state.Redate("login_users", "active_time"),
+			state.Shorten("login_users", "locked_until", maxLockout),
+			state.Shorten("login_links", "expire_time", DefaultLinkLifetime),
+			`UPDATE login_token_keys SET retire_time = retire_time - newest + ?1 FROM (SELECT max(create_time) AS newest FROM login_token_keys)
+				WHERE newest > ?1 AND retire_time > newest`,
+			state.Redate("login_token_keys", "create_time"),
+		},
 		Migrations: []state.Migration{{Number: schemaLogins, SQL: schema, Opens: "users, logins, sessions and API keys"},
 			{Number: schemaPermanentIDs, SQL: permanentIDs, Opens: "renamed users keep their second factors"},
 			{Number: schemaRenewingKeys, SQL: renewingKeys, Opens: "new API keys of gateways last while they are in use"}},

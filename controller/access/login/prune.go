@@ -53,7 +53,7 @@ func (s *Service) Prune(ctx context.Context) error {
 }
 
 func (hooks Hooks) prune(a *state.Apply, c *clusterv1.PruneLogins) (*clusterv1.Empty, error) {
-	cutoffs := pruneCutoffs(a.Now, c.UnusedMs)
+	cutoffs := pruneCutoffs(a.SteadyNow(), c.UnusedMs)
 	for _, t := range []struct{ table, prefix, due string }{
 		{"login_sessions", SessionPrefix, dueSessions},
 		{"login_token_keys", TokenKeyPrefix, dueTokenKeys},

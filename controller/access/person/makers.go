@@ -43,7 +43,7 @@ func (kinds Kinds) recordCreation(a *state.Apply, name string) error {
 	}
 	if a.Index%pruneEvery == 0 {
 		if _, err := a.Exec(kinds[i].withLive()+`DELETE FROM credential_makers WHERE collection = ?2
-			AND name NOT IN (SELECT name FROM live)`, a.Now.UnixMilli(), collection); err != nil {
+			AND name NOT IN (SELECT name FROM live)`, a.SteadyNow().UnixMilli(), collection); err != nil {
 			return err
 		}
 		if err := kinds.pruneOrigins(a); err != nil {

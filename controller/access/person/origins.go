@@ -95,7 +95,7 @@ func (kinds Kinds) pruneOrigins(a *state.Apply) error {
 		}
 
 		const ended = `DELETE FROM credential_origins WHERE collection = ?2 AND name NOT IN (SELECT name FROM live)`
-		if _, err := a.Exec(k.withLive()+ended, a.Now.UnixMilli(), k.Collection); err != nil {
+		if _, err := a.Exec(k.withLive()+ended, a.SteadyNow().UnixMilli(), k.Collection); err != nil {
 			return fmt.Errorf("forget the origins of ended %s: %w", k.Collection, err)
 		}
 	}

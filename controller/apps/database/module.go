@@ -97,7 +97,8 @@ var Events = []events.Type{eventConnect, eventSetUp, eventDisconnect, eventGroup
 // Module returns the tables and commands.
 func Module() state.Module {
 	return state.Module{
-		Name: "database",
+		Name:   "database",
+		Redate: []string{state.Redate("database_roles", "create_ms", "expire_ms")},
 		Migrations: []state.Migration{{Number: Schema, SQL: tables, Opens: "Cassandra roles and grants as code (csm db)"},
 			{Number: schemaFormerRoles, SQL: formerRolesTable, Opens: "reconnecting a cluster under its previous role (csm db connect), " +
 				"and rotations that do not wait for the controllers' own certificates"},
@@ -235,10 +236,10 @@ func applySurvey(a *state.Apply, c *clusterv1.ReportDatabase) (*clusterv1.Empty,
 		}
 	}
 	if _, err := a.Exec(`DELETE FROM database_uses WHERE cluster = ?1 AND (last_ms < ?2 OR role IN (SELECT role FROM database_uses
-		WHERE cluster = ?1 ORDER BY last_ms DESC, role LIMIT -1 OFFSET ?3))`, c.Cluster, a.Now.Add(-keepUse).UnixMilli(), maxRoles); err != nil {
+		WHERE cluster = ?1 ORDER BY last_ms DESC, role LIMIT -1 OFFSET ?3))`, c.Cluster, a.SteadyNow().Add(-keepUse).UnixMilli(), maxRoles); err != nil {
 		return nil, err
 	}
 	_, err = a.Exec(`DELETE FROM database_roles WHERE cluster = ? AND state = 'ended' AND revoked_by = '' AND end_ms < ?`,
-		c.Cluster, a.Now.Add(-keepEnded).UnixMilli())
+		c.Cluster, a.SteadyNow().Add(-keepEnded).UnixMilli())
 	return &clusterv1.Empty{}, err
 }

@@ -104,7 +104,7 @@ const (
 func Prune(ctx context.Context, store *state.Store, log state.Log) error {
 	for store.InForce(Schema) {
 		due, err := state.Select(ctx, store, state.Text,
-			`SELECT 'due' WHERE EXISTS (`+endedHolders+`) OR EXISTS (`+archivedLineages+`)`, store.Now().UnixMilli())
+			`SELECT 'due' WHERE EXISTS (`+endedHolders+`) OR EXISTS (`+archivedLineages+`)`, store.SteadyTime(store.Now()).UnixMilli())
 		if err != nil || len(due) == 0 {
 			return err
 		}
@@ -116,7 +116,7 @@ func Prune(ctx context.Context, store *state.Store, log state.Log) error {
 }
 
 func applyPrune(a *state.Apply, _ *clusterv1.PruneHolders) error {
-	ended, err := state.Collect(a.Context(), a.Querier(), state.Text, endedHolders, a.Now.UnixMilli())
+	ended, err := state.Collect(a.Context(), a.Querier(), state.Text, endedHolders, a.SteadyNow().UnixMilli())
 	if err != nil {
 		return err
 	}

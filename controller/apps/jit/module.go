@@ -66,7 +66,7 @@ func applyRecord(a *state.Apply, c *clusterv1.RecordAccessRequest) (*clusterv1.E
 	event.Related = []string{c.Approval, c.Bundle, database.RoleName(cluster, c.LoginRole)}
 	a.Touch(state.Created, c.Name)
 	a.Record(event)
-	_, err = a.Exec(`DELETE FROM access_requests WHERE cluster = ? AND create_ms < ?`, cluster, a.Now.Add(-keepFor).UnixMilli())
+	_, err = a.Exec(`DELETE FROM access_requests WHERE cluster = ? AND create_ms < ?`, cluster, a.SteadyNow().Add(-keepFor).UnixMilli())
 	return &clusterv1.Empty{}, err
 }
 

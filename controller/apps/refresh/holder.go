@@ -83,6 +83,9 @@ func (s *Service) Holder(ctx context.Context, c Contact) (h *Holder, err error) 
 		return nil, err
 	}
 	h.RenewTime, h.Refusal = h.record.RenewAt, s.checkNotRevoked(ctx, h.record)
+	if now := s.Clock.Now(); now.Before(h.record.NotBefore) { // a wrong clock dated it
+		h.RenewTime = now.UTC().Truncate(time.Hour)
+	}
 	if relative == "" {
 		h.Refusal = cmp.Or(h.Refusal, errUnknown(h.record.Tenant))
 	}

@@ -69,6 +69,11 @@ func (s *Server) admit(ctx context.Context, method string) (context.Context, err
 			leaf.NotAfter.UTC().Format(time.RFC3339)).
 			Do("renew it: that is possible until %s", leaf.NotAfter.Add(RenewalGrace).UTC().Format(time.RFC3339))
 	}
+	if now.Before(leaf.NotBefore) && method == agentv1.AgentService_RenewIdentity_FullMethodName && s.Store.Gap().IsSetBack(now) {
+		// If this time is wrong, the new identity may be too old for a renewal once it is corrected. The present one still works.
+		return ctx, fault.New(fault.Unavailable, "clock-set-back", "the time of the controllers has gone back, and is not confirmed yet").
+			Do("check the clocks; `csm doctor` says how to confirm them")
+	}
 	if !checkedInApply[method] { // this controller may not know yet that the agent was suspended or revoked
 		if err := s.Linearize(ctx); err != nil {
 			return ctx, err

@@ -9,9 +9,11 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// SQL conditions on a version v. ?1 is the current time, and ?2 that time minus keepEnded.
+// SQL conditions on a version v. ?1 is the current time, ?2 the steady time minus keepEnded, and ?3 the steady time.
 const (
-	overdue     = `v.state IN ('creating', 'waiting', 'active') AND v.end_ms <= ?1`
+	// overdue takes the expiry of a bundle in use from the steady time: its end drops the role and revokes the certificate for good.
+	overdue = `v.state IN ('creating', 'waiting', 'active')
+		AND v.end_ms <= iif(v.state = 'active' AND v.end_ms >= v.not_after_ms, ?3, ?1)`
 	ended       = `v.state IN ('revoked', 'expired', 'failed')`
 	forgettable = ended + ` AND v.end_ms <= ?2`
 )
@@ -80,7 +82,7 @@ func applyLeak(a *state.Apply, c *clusterv1.ReportBundleLeak) (*clusterv1.Empty,
 
 func (e ender) applyExpire(a *state.Apply, _ *clusterv1.ExpireBundles) (*clusterv1.Empty, error) {
 	a.Routine()
-	due, err := selectBundles(a.Context(), a.Querier(), overdue, a.Now.UnixMilli())
+	due, err := selectBundles(a.Context(), a.Querier(), overdue, a.Now.UnixMilli(), 0, a.SteadyNow().UnixMilli())
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +131,7 @@ func applyFinish(a *state.Apply, c *clusterv1.FinishBundleVersion) (*clusterv1.E
 
 // pruneEnded deletes versions that ended long ago, and the bundles that then have none.
 func pruneEnded(a *state.Apply) error {
-	now, cutoff := a.Now.UnixMilli(), a.Now.Add(-keepEnded).UnixMilli()
+	now, cutoff := a.Now.UnixMilli(), a.SteadyNow().Add(-keepEnded).UnixMilli()
 	old, err := selectBundles(a.Context(), a.Querier(), forgettable, now, cutoff)
 	if err != nil {
 		return err

@@ -48,12 +48,13 @@ func ListEnding(ctx context.Context, q state.Querier) ([]Bundle, error) {
 }
 
 // AnyDue reports whether ExpireBundles has something to do.
-func AnyDue(ctx context.Context, q state.Querier, now time.Time) (due bool, err error) {
+func AnyDue(ctx context.Context, q state.Querier, now, steady time.Time) (due bool, err error) {
 	if on, err := state.InForce(ctx, q, Schema); err != nil || !on {
 		return false, err
 	}
 	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM bundle_versions v WHERE `+overdue+`)
-		OR EXISTS (SELECT 1 FROM bundle_versions v WHERE `+forgettable+`)`, now.UnixMilli(), now.Add(-keepEnded).UnixMilli()).Scan(&due)
+		OR EXISTS (SELECT 1 FROM bundle_versions v WHERE `+forgettable+`)`,
+		now.UnixMilli(), steady.Add(-keepEnded).UnixMilli(), steady.UnixMilli()).Scan(&due)
 	return due, err
 }
 

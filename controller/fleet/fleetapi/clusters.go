@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"net/http"
+	"slices"
 	"strconv"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -14,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -150,7 +154,32 @@ func (s *api) clusters() {
 
 // ClusterExpiries is what the next owner of a cluster must renew, beside the certificates of its nodes.
 type ClusterExpiries struct {
-	Expiries []fleet.ClusterExpiry `json:"expiries" doc:"the first to expire comes first"`
+	Expiries      []fleet.ClusterExpiry `json:"expiries" doc:"the first to expire comes first"`
+	NextPageToken string                `json:"nextPageToken,omitempty" doc:"set if more follow"`
+}
+
+// expiryCursor is the position after a page: so many entries of that time were listed. It holds no name, because those may be hidden.
+type expiryCursor struct {
+	notAfterMs int64
+	listed     uint32
+}
+
+const cursorFormat = "%d.%d"
+
+// pageOfExpiries returns the page after the cursor, and the next token. all starts at the cursor's time. A size of 0 takes all.
+func pageOfExpiries(all []fleet.ClusterExpiry, after expiryCursor, size int) ([]fleet.ClusterExpiry, string) {
+	start := 0
+	for start < min(len(all), int(after.listed)) && all[start].NotAfter.UnixMilli() == after.notAfterMs {
+		start++
+	}
+	end := start + size
+	if size == 0 || end >= len(all) {
+		return all[start:], ""
+	}
+
+	last := all[end-1].NotAfter
+	first := slices.IndexFunc(all, func(e fleet.ClusterExpiry) bool { return e.NotAfter.Equal(last) })
+	return all[start:end], fmt.Sprintf(cursorFormat, last.UnixMilli(), end-first)
 }
 
 func (s *api) clusterExpiries() {
@@ -160,25 +189,35 @@ func (s *api) clusterExpiries() {
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			rest.Read
+			PageSize  int    `query:"pageSize" minimum:"0" maximum:"1000" doc:"at most so many; all when 0"`
+			PageToken string `query:"pageToken" maxLength:"64" doc:"nextPageToken of the page before"`
 		}) (*rest.Body[ClusterExpiries], error) {
 			if _, err := s.Fleet.GetCluster(ctx, in.Name()); err != nil {
 				return nil, err
 			}
 
-			all, err := s.visibleExpiries(ctx, in.Name())
+			var after expiryCursor
+			if _, err := fmt.Sscanf(cmp.Or(in.PageToken, "0.0"), cursorFormat, &after.notAfterMs, &after.listed); err != nil {
+				return nil, fault.New(fault.Invalid, "bad-page-token", "the page token cannot be read").Do("begin without one")
+			}
+
+			atLeast := math.MaxInt
+			if in.PageSize > 0 {
+				atLeast = int(after.listed) + in.PageSize + 1
+			}
+			all, err := s.Expiries(ctx, in.Name(), time.UnixMilli(after.notAfterMs), atLeast)
 			if err != nil {
 				return nil, err
 			}
-			return &rest.Body[ClusterExpiries]{Body: ClusterExpiries{append([]fleet.ClusterExpiry{}, all...)}}, nil
+
+			page, next := pageOfExpiries(all, after, in.PageSize)
+			page, err = visibleExpiries(ctx, page)
+			return &rest.Body[ClusterExpiries]{Body: ClusterExpiries{append([]fleet.ClusterExpiry{}, page...), next}}, err
 		})
 }
 
 // visibleExpiries hides the names of the tenant's certificates from a caller who may not read them. Their dates stay.
-func (s *api) visibleExpiries(ctx context.Context, cluster string) ([]fleet.ClusterExpiry, error) {
-	all, err := s.Expiries(ctx, cluster)
-	if err != nil {
-		return nil, err
-	}
+func visibleExpiries(ctx context.Context, all []fleet.ClusterExpiry) ([]fleet.ClusterExpiry, error) {
 	reach, err := rest.ReachOf(ctx, "certificate:get")
 	if err != nil {
 		return nil, err

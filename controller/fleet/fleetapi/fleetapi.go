@@ -30,8 +30,9 @@ type Deps struct {
 	Rollouts  *rollout.Rollouts
 	Rotations *rotation.Rotations
 	Readiness readiness.Sources
-	// Expiries returns what a cluster and its clients depend on, beside the certificates of its nodes.
-	Expiries func(ctx context.Context, cluster string) ([]fleet.ClusterExpiry, error)
+	// Expiries returns what a cluster and its clients depend on, beside the certificates of its nodes: the first ones that
+	// expire at or after a time.
+	Expiries func(ctx context.Context, cluster string, from time.Time, atLeast int) ([]fleet.ClusterExpiry, error)
 	// CapToken shortens the lifetime of a new join token to what the caller may give it.
 	CapToken func(ctx context.Context, wanted time.Duration) (time.Duration, error)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -193,7 +194,10 @@ func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) e
 		return err
 	}
 
-	expiries, err := s.visibleExpiries(ctx, c.Name)
+	expiries, err := s.Expiries(ctx, c.Name, time.Time{}, math.MaxInt)
+	if err == nil {
+		expiries, err = visibleExpiries(ctx, expiries)
+	}
 	if err != nil {
 		return err
 	}

@@ -241,7 +241,7 @@ func useChallenge(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.Joi
 	}
 	now := a.Now.UnixMilli()
 	if _, err := a.Exec(`DELETE FROM join_challenges WHERE challenge IN (SELECT challenge FROM join_challenges WHERE used_ms < ? ORDER BY used_ms, challenge LIMIT 10)`,
-		now-challengeKept.Milliseconds()); err != nil {
+		a.SteadyNow().Add(-challengeKept).UnixMilli()); err != nil {
 		return nil, err
 	}
 	_, err = a.Exec(`INSERT INTO join_challenges (challenge, key_sha256, used_ms) VALUES (?,?,?)`, c.Challenge, c.KeySha256, now)

@@ -165,7 +165,7 @@ func queueRequest(a *state.Apply, x joinAttempt, held requestRow, why []string) 
 	r := requestRow{name: held.name, node: x.node}
 	if r.name == "" {
 		r.name = resource.JoinRequest(resource.Segment(x.cluster, "tenants"), x.id)
-		if err := makeRoom(a, x.cluster, now); err != nil {
+		if err := makeRoom(a, x.cluster, a.SteadyNow().UnixMilli()); err != nil {
 			return nil, err
 		}
 	}

@@ -276,11 +276,11 @@ func insertToken(a *state.Apply, c *clusterv1.CreateNodeToken, node string) (*cl
 	}
 	// Delete a few tokens that expired long ago.
 	if _, err := a.Exec(`DELETE FROM node_tokens WHERE name IN (SELECT name FROM node_tokens WHERE expires_ms < ? ORDER BY expires_ms, name LIMIT 10)`,
-		now-record.HistoryKept.Milliseconds()); err != nil {
+		a.SteadyNow().Add(-record.HistoryKept).UnixMilli()); err != nil {
 		return nil, err
 	}
 	if _, err := a.Exec(`DELETE FROM node_token_uses WHERE token NOT IN (SELECT name FROM node_tokens) AND used_ms < ?`,
-		now-record.HistoryKept.Milliseconds()); err != nil {
+		a.SteadyNow().Add(-record.HistoryKept).UnixMilli()); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Created, name)

@@ -202,7 +202,7 @@ func closeMove(a *state.Apply, n record.Node, c *clusterv1.CompleteMove, m recor
 
 // pruneMoves deletes up to ten moves that ended more than record.HistoryKept ago.
 func pruneMoves(a *state.Apply, cluster string) error {
-	old := a.Now.Add(-record.HistoryKept).UnixMilli()
+	old := a.SteadyNow().Add(-record.HistoryKept).UnixMilli()
 	const which = `SELECT claim FROM moves WHERE cluster = ? AND closed_ms > 0 AND closed_ms < ? ORDER BY closed_ms, claim LIMIT 10`
 	if _, err := a.Exec(`DELETE FROM proof_tasks WHERE claim IN (`+which+`)`, cluster, old); err != nil {
 		return err

@@ -104,7 +104,7 @@ func prune(a *state.Apply, cluster string) error {
 	_, err := a.Exec(`DELETE FROM signer_orders WHERE name IN (SELECT o.name FROM signer_orders o
 		LEFT JOIN stores s ON s.node = o.node AND s.store = o.store
 		WHERE o.cluster = ?1 AND max(o.create_ms, o.not_after_ms) < ?2 AND (o.state IN ('issued', 'replaced') OR s.name IS NULL)
-		AND NOT coalesce(o.leaf_sha256 IN (s.leaf_sha256, s.wanted_sha256), 0) ORDER BY o.placed LIMIT 10)`, cluster, a.Now.Add(-day).UnixMilli())
+		AND NOT coalesce(o.leaf_sha256 IN (s.leaf_sha256, s.wanted_sha256), 0) ORDER BY o.placed LIMIT 10)`, cluster, a.SteadyNow().Add(-day).UnixMilli())
 	if err != nil {
 		return err
 	}

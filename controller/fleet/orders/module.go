@@ -108,7 +108,8 @@ var (
 // Module returns the tables and the commands of this package.
 func Module() state.Module {
 	return state.Module{
-		Name: "orders",
+		Name:   "orders",
+		Redate: []string{state.Redate("signer_orders", "create_ms", "due_ms")},
 		Migrations: []state.Migration{
 			{Number: Schema, SQL: schema, Opens: "certificates of CQL ports from another CA (csm ca set-signer)"},
 			{Number: SchemaWithdrawals, Opens: "withdrawal of orders that a node is no longer entitled to"},

@@ -81,7 +81,7 @@ func (l clientList) record(a *state.Apply, node string) error {
 
 	if l.isSame {
 		_, err := a.Exec(`DELETE FROM clients_seen WHERE node = ?1 AND last_ms < min(?2, (SELECT listed_ms FROM client_lists WHERE node = ?1))`,
-			node, now-clientKept.Milliseconds())
+			node, a.SteadyNow().Add(-clientKept).UnixMilli())
 		return err
 	}
 

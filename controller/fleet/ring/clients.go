@@ -149,7 +149,7 @@ func storeClients(a *state.Apply, n Reporter, encoded []byte, f *agentv1.ClientF
 		}
 	}
 	_, err := a.Exec(`DELETE FROM clients_seen WHERE node = ? AND (last_ms < ? OR last_ms < coalesce((SELECT last_ms FROM clients_seen WHERE node = ? ORDER BY last_ms DESC LIMIT 1 OFFSET ?), 0))`,
-		n.Node, now-clientKept.Milliseconds(), n.Node, maxClientsPerNode)
+		n.Node, a.SteadyNow().Add(-clientKept).UnixMilli(), n.Node, maxClientsPerNode)
 	return err
 }
 

@@ -18,7 +18,7 @@ func PruneOne(a *state.Apply, needed []string) (int64, error) {
 		return r, err
 	}, `SELECT name, owner FROM rollouts r WHERE end_ms > 0 AND end_ms < ? AND created_ms <
 		(SELECT created_ms FROM rollouts WHERE cluster = r.cluster ORDER BY created_ms DESC LIMIT 1 OFFSET ?)
-		ORDER BY end_ms, name`, a.Now.Add(-record.HistoryKept).UnixMilli(), keepRollouts-1)
+		ORDER BY end_ms, name`, a.SteadyNow().Add(-record.HistoryKept).UnixMilli(), keepRollouts-1)
 	i := slices.IndexFunc(old, func(r [2]string) bool { return !slices.Contains(needed, r[0]) && !slices.Contains(needed, r[1]) })
 	if err != nil || i < 0 {
 		return 0, err

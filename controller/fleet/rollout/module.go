@@ -5,7 +5,14 @@ import "github.com/cassandra-security-manager/csm/controller/platform/state"
 // Module returns the tables and commands of this package (migrations 560 to 569).
 func Module() state.Module {
 	return state.Module{
-		Name:       "rollout",
+		Name: "rollout",
+		Redate: []string{
+			state.Redate("rollouts", "created_ms"),
+			state.Redate("rollouts", "state_ms"),
+			state.Redate("rollouts", "awaits_ms"),
+			state.Redate("rollout_stores", "since_ms"),
+			state.Redate("rollout_stores", "told_ms"),
+		},
 		Migrations: []state.Migration{{Number: 560, SQL: schema}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyStart)

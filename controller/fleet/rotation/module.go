@@ -79,7 +79,11 @@ func Guard() MoveGuard { return MoveGuard{All()} }
 
 func (m machine) module() state.Module {
 	return state.Module{
-		Name:       "rotation",
+		Name: "rotation",
+		Redate: []string{
+			state.Redate("rotations", "created_ms"),
+			state.Redate("rotations", "phase_ms"),
+		},
 		Migrations: []state.Migration{{Number: 570, SQL: schema}},
 		Alterations: []state.Alteration{
 			{Number: schemaRackWide, Opens: "rotations that change several nodes of a rack at once"},

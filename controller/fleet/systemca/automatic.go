@@ -95,7 +95,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	if held, err := restored.IsHeld(ctx, s.Rotations.store); err != nil || held && !due.expired {
 		return err
 	}
-	if at, ok := due.newest.retireTime(); ok && !now.Before(at) {
+	if at, ok := due.newest.retireTime(); ok && !now.Before(at) && s.Rotations.store.MayPrune() {
 		return s.retire(ctx, due.newest.name)
 	}
 	if !due.startDue(s.OnlyExpired, now) || now.Before(s.retryAt) {

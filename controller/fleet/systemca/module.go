@@ -12,7 +12,12 @@ func Module() state.Module { return machine{All()}.module() }
 
 func (m machine) module() state.Module {
 	return state.Module{
-		Name:       "systemca",
+		Name: "systemca",
+		Redate: []string{
+			state.Redate("system_rotations", "created_ms"),
+			state.Redate("system_rotations", "phase_ms"),
+			state.Redate("identity_sightings", "seen_ms"),
+		},
 		Migrations: []state.Migration{{Number: 718, SQL: schema}},
 		Alterations: []state.Alteration{
 			{Number: schemaAutomatic, Opens: "automatic rotation of the system CA, also after it has expired"},

@@ -32,6 +32,7 @@ import (
 type Store interface {
 	View(ctx context.Context, fn func(ctx context.Context, q state.Querier) error) error
 	Watch(names ...string) *state.Watch
+	MayPrune() bool
 }
 
 // Successions creates the new root. *authority.Authorities implements it.

@@ -139,7 +139,7 @@ const slack = 12 * time.Hour
 
 // dropExpired starts again with an empty index if the clock has gone back below the floor.
 func (x *Index) dropExpired(needed time.Time) {
-	if x.tenants == nil || needed.Before(x.floor) {
+	if x.tenants == nil || needed.Before(x.floor) || x.store.Now().Before(x.read.time) {
 		x.tenants, x.floor, x.read = map[string]map[Series][]Certificate{}, needed.Add(-slack), position{}
 	}
 	if needed.Sub(x.floor) < 2*slack {

@@ -63,6 +63,10 @@ CREATE INDEX compliance_remediations_by_time ON compliance_remediations (tenant,
 func Module() state.Module {
 	return Profiles.AddTo(state.Module{
 		Name: "compliance",
+		Redate: []string{
+			state.Redate("compliance_runs", "started_ms"),
+			state.Redate("compliance_runs", "finished_ms"),
+		},
 		Migrations: []state.Migration{{Number: Schema, SQL: schema,
 			Opens: "compliance assessments, findings and remediation (csm compliance, csm compliance finding)"},
 			{Number: SchemaAttestations, SQL: attestationTable,

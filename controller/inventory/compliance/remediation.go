@@ -152,7 +152,7 @@ func startRemediation(a *state.Apply, c *clusterv1.StartRemediation) (*clusterv1
 	a.Touch(state.Created, name)
 	_, err = a.Exec(`DELETE FROM compliance_remediations WHERE state <> ?1 AND (NOT automatic OR start_ms < ?2) AND name IN
 		(SELECT name FROM compliance_remediations WHERE tenant = ?3 ORDER BY start_ms DESC, name LIMIT -1 OFFSET ?4)`,
-		Running, a.Now.Add(-budgetPeriod).UnixMilli(), tenant, remediationsKept)
+		Running, a.SteadyNow().Add(-budgetPeriod).UnixMilli(), tenant, remediationsKept)
 	return &clusterv1.StartedRemediation{Name: name}, err
 }
 

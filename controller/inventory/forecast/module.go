@@ -75,6 +75,10 @@ var RateUnusual = events.Type{Name: "anomaly.detect", Severity: events.Medium, S
 func Module() state.Module {
 	return state.Module{
 		Name: "forecast",
+		Redate: []string{
+			`DELETE FROM forecast_intervals WHERE start_ms > ?1`,
+			`DELETE FROM forecast_samples WHERE start_ms > ?1`,
+		},
 		Migrations: []state.Migration{{Number: schemaForecasts, SQL: schema,
 			Opens: "anomaly detection, trends and the track record of forecasts (csm inventory forecast)"}},
 		Commands: func(r *state.Registry) {

@@ -108,7 +108,7 @@ func applyForecasts(a *state.Apply, c *clusterv1.RecordForecasts) (*clusterv1.Em
 			return nil, err
 		}
 	}
-	_, err := a.Exec(`DELETE FROM forecast_renewals WHERE due_ms < ?`, a.Now.Add(-outcomesKept).UnixMilli())
+	_, err := a.Exec(`DELETE FROM forecast_renewals WHERE due_ms < ?`, a.SteadyNow().Add(-outcomesKept).UnixMilli())
 	return &clusterv1.Empty{}, err
 }
 

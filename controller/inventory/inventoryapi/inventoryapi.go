@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 const (
@@ -127,29 +128,37 @@ func (s api) calendar(ctx context.Context, in *calendarRequest) (*rest.Body[Expi
 	if q.From, err = time.Parse(monthLayout, out.Month); err != nil {
 		return nil, fault.New(fault.Invalid, "bad-month", "%q is not a month", out.Month).Do("write it like 2027-01")
 	}
-	q.Before = q.From.AddDate(0, 1, 0)
+	reach, err := rest.ReachOf(ctx, listPermission)
+	if err != nil {
+		return nil, err
+	}
+	seesAll := reach.Everything() || q.Tenant != "" && reach.Covers(resource.Tenant(q.Tenant))
+
 	ctx = partial.AllowAcross(ctx, in.Tenant)
-	err = inventory.Each(ledger.OptionalBodies(ctx), s.store, q, func(i inventory.Item) error {
-		if !i.Idle() {
-			out.count(i)
+	for end := q.From.AddDate(0, 1, 0); q.From.Before(end); q.From = q.Before {
+		q.Before = q.From.AddDate(0, 0, 1)
+		c, err := s.count(ctx, q, seesAll)
+		if err != nil {
+			return nil, err
 		}
-		return nil
-	})
+		if c != (inventory.Counts{}) {
+			out.Days = append(out.Days, ExpiryDay{Date: q.From.Format(time.DateOnly), Managed: c.Managed, Issued: c.Issued, Unmanaged: c.Unmanaged})
+		}
+	}
+
 	out.Unreachable = partial.Omitted(ctx)
-	return &rest.Body[ExpiryCalendar]{Body: out}, err
+	return &rest.Body[ExpiryCalendar]{Body: out}, nil
 }
 
-// count adds an item. Items come in order of expiry.
-func (c *ExpiryCalendar) count(i inventory.Item) {
-	if date := i.Certificate.NotAfter.UTC().Format(time.DateOnly); len(c.Days) == 0 || c.Days[len(c.Days)-1].Date != date {
-		c.Days = append(c.Days, ExpiryDay{Date: date})
+// count builds the items only for a caller with a narrow role, whose right to each depends on its names and uses.
+func (s api) count(ctx context.Context, q inventory.Query, seesAll bool) (c inventory.Counts, err error) {
+	if seesAll {
+		return inventory.Count(ctx, s.store, q)
 	}
-	switch day := &c.Days[len(c.Days)-1]; i.Status {
-	case inventory.Managed:
-		day.Managed++
-	case inventory.Issued:
-		day.Issued++
-	default:
-		day.Unmanaged++
-	}
+
+	err = inventory.Each(ledger.OptionalBodies(ctx), s.store, q, func(i inventory.Item) error {
+		c.Add(i)
+		return nil
+	})
+	return c, err
 }

@@ -119,6 +119,7 @@ var Scans = &stored.Kind[Scan]{
 func Module() state.Module {
 	return Scans.AddTo(state.Module{
 		Name:       "scan",
+		Redate:     []string{state.Redate("scan_runs", "start_ms")},
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "network scans (csm inventory scan)"}},
 		Alterations: []state.Alteration{{Number: schemaUpdates, Opens: "changing a network scan"},
 			{Number: schemaMissed, Opens: "scan targets with a port or an SNI name, and csm inventory scan prune"}},

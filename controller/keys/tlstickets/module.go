@@ -13,7 +13,8 @@ import (
 // Module registers the table and the command of session ticket keys.
 func Module() state.Module {
 	return state.Module{
-		Name: "tickets",
+		Name:   "tickets",
+		Redate: []string{state.Redate("ticket_keys", "create_ms")},
 		Migrations: []state.Migration{{Number: 731, SQL: `
 CREATE TABLE ticket_keys (
 	id INTEGER PRIMARY KEY,

@@ -159,7 +159,7 @@ func deleteSegments(a *state.Apply, c *clusterv1.DeleteSegments) (*clusterv1.Emp
 		if err != nil {
 			return nil, err
 		}
-		if !r.Expired(s, a.Now) {
+		if !r.Expired(s, a.SteadyNow()) {
 			return nil, fault.New(fault.Stale, "segment-retained", "the retention period of segment %s has not ended", id)
 		}
 		if err := CheckNoHold(a.Context(), a.Querier(), s.Tenant); err != nil {

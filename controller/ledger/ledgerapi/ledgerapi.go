@@ -49,7 +49,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		Loops: []feature.Loop{
 			{Name: "report access to the ledger", AfterRestore: feature.Live, Every: 2 * time.Second, Run: s.reportAccess},
 			{Name: "drain the ledger's outbox", AfterRestore: feature.Live, Leader: true, Every: time.Second, Run: s.drain},
-			{Name: "delete expired certificates from Cassandra", AfterRestore: feature.Held, Leader: true, Every: 6 * time.Hour,
+			{Name: "delete expired certificates from Cassandra", Prunes: true, AfterRestore: feature.Held, Leader: true, Every: 6 * time.Hour,
 				Run: s.deleteExpired},
 		},
 		Conditions: s.conditions,

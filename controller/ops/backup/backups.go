@@ -27,6 +27,7 @@ type Store interface {
 	Pin() (*state.Pinned, error)
 	Applied() uint64
 	InForce(schema int) bool
+	MayPrune() bool
 }
 
 // Options configures the backups of one controller.

@@ -51,6 +51,10 @@ CREATE TABLE backups (
 func Module() state.Module {
 	return state.Module{
 		Name: "backup",
+		Redate: []string{
+			state.Redate("backups", "created_ms"),
+			state.Redate("backups", "verified_ms"),
+		},
 		Migrations: []state.Migration{{Number: 700, SQL: schema},
 			{Number: descriptionSchema, SQL: descriptionTable, Opens: "every controller shows which recovery share a backup needs"},
 			{Number: settingsSchema, SQL: settingsTable, Opens: "setting up backups without a restart (csm backup settings)"}},

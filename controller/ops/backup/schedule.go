@@ -152,6 +152,10 @@ func (b *Backups) prunableFiles(ctx context.Context, t Target) ([]File, error) {
 }
 
 func (b *Backups) prune(ctx context.Context, t Target, actor string) {
+	if !b.store.MayPrune() { // the dates of the files may be wrong
+		return
+	}
+
 	files, err := b.prunableFiles(ctx, t)
 	if err != nil {
 		b.logger.Warn("failed to remove old backups", "error", err)

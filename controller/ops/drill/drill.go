@@ -70,7 +70,7 @@ const (
 	usualDelay   = 100 * time.Millisecond
 	longestDelay = 500 * time.Millisecond
 	// clockJump exceeds the skew that controllers accept. It is negative because a future time that got into a write
-	// could never be corrected.
+	// would end credentials early.
 	clockJump = -20 * time.Minute
 )
 

@@ -51,6 +51,10 @@ type Gates []Gate
 // Module is the tables and commands of this package (migrations 770 to 779).
 func Module(gates ...Gate) state.Module {
 	return state.Module{Name: "drill",
+		Redate: []string{
+			state.Redate("drill_runs", "created_ms"),
+			state.Redate("drill_schedules", "since_ms"),
+		},
 		Migrations: []state.Migration{{Number: Runs, SQL: schema, Opens: "drills that lose a leader or a region (`csm system drill`)"},
 			{Number: Schedules, SQL: scheduleSchema, Opens: "drills on a schedule (`csm system drill schedule`)"}},
 		Commands: func(r *state.Registry) {

@@ -8,6 +8,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"time"
 )
 
 // Schema is the migration from which on reports can be run.
@@ -78,6 +79,7 @@ var Schedules = &stored.Kind[ReportSchedule]{
 func Module() state.Module {
 	return Saved.AddTo(Schedules.AddTo(state.Module{
 		Name:       "report",
+		Redate:     []string{state.Shorten("report_schedules", "next_ms", 31*24*time.Hour)},
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "reports and their schedules (csm report)"}},
 		Commands: func(r *state.Registry) {
 			stored.Handle(r, Schema, reportSaved, applySave)

@@ -51,7 +51,7 @@ func (l Levels) Measure(ctx context.Context) error {
 		return nil
 	}
 	last, err := state.Read(ctx, l.Store, lastMeasured)
-	if err != nil || l.Clock.Since(last) < interval {
+	if err != nil || l.Store.SteadyTime(l.Clock.Now()).Sub(last) < interval {
 		return err
 	}
 	_, err = l.Log.Propose(ctx, state.Proposal{Command: &clusterv1.MeasureServiceLevels{}, Actor: "system"})

@@ -46,6 +46,7 @@ const (
 func Module() state.Module {
 	return state.Module{
 		Name:         "servicelevel",
+		Redate:       []string{state.Redate("service_level_cursor", "time_ms")},
 		Migrations:   []state.Migration{{Number: schemaServiceLevels, SQL: schema, Opens: "monthly service levels (csm system service-level)"}},
 		Commands:     func(r *state.Registry) { state.HandleSince(r, schemaServiceLevels, measure) },
 		TenantData:   []state.TenantData{{Tables: "service_levels.cluster", Readable: "Service levels of clusters"}},
@@ -59,9 +60,10 @@ func measure(a *state.Apply, _ *clusterv1.MeasureServiceLevels) (*clusterv1.Empt
 	if err != nil {
 		return nil, err
 	}
-	oldest := startOfMonth(a.Now).AddDate(0, -monthsKept, 0)
-	for from := latest(last, oldest); !last.IsZero() && from.Before(a.Now); from = startOfMonth(from).AddDate(0, 1, 0) {
-		to := earliest(a.Now, startOfMonth(from).AddDate(0, 1, 0))
+	now := latest(a.SteadyNow(), last) // a jump of the clock is no outage
+	oldest := startOfMonth(now).AddDate(0, -monthsKept, 0)
+	for from := latest(last, oldest); !last.IsZero() && from.Before(now); from = startOfMonth(from).AddDate(0, 1, 0) {
+		to := earliest(now, startOfMonth(from).AddDate(0, 1, 0))
 		if err := addPeriod(a, from, to, last.Add(tolerated)); err != nil {
 			return nil, err
 		}
@@ -69,7 +71,7 @@ func measure(a *state.Apply, _ *clusterv1.MeasureServiceLevels) (*clusterv1.Empt
 	if _, err := a.Exec(`DELETE FROM service_levels WHERE month < ?`, oldest.Format(MonthLayout)); err != nil {
 		return nil, err
 	}
-	_, err = a.Exec(`INSERT OR REPLACE INTO service_level_cursor VALUES (1, ?)`, a.Now.UnixMilli())
+	_, err = a.Exec(`INSERT OR REPLACE INTO service_level_cursor VALUES (1, ?)`, now.UnixMilli())
 	return &clusterv1.Empty{}, err
 }
 

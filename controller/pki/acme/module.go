@@ -107,6 +107,10 @@ var (
 func Module() state.Module {
 	return Directories.AddTo(state.Module{
 		Name: "acme",
+		Redate: []string{
+			state.Redate("acme_keys", "create_ms", "expire_ms"),
+			state.Redate("acme_orders", "create_ms", "delete_ms"),
+		},
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "the ACME server (csm acme)"},
 			{Number: SchemaALPN, Opens: "the ACME challenge tls-alpn-01"}},
 		Commands: func(r *state.Registry) {

@@ -53,7 +53,7 @@ func Prune(ctx context.Context, store state.Viewer, log state.Log, now time.Time
 }
 
 func prune(a *state.Apply, _ *clusterv1.PruneAcme) (*clusterv1.Empty, error) {
-	g, err := findGarbage(a.Context(), a.Querier(), a.Now)
+	g, err := findGarbage(a.Context(), a.Querier(), a.SteadyNow())
 	if err != nil {
 		return nil, err
 	}

@@ -14,10 +14,10 @@ type Window struct {
 }
 
 // RenewalWindow returns 2% of the certificate's lifetime around its recorded renewal time. It returns a window in the
-// past, which means "now", if the certificate is revoked, its issuer is no longer active, or another authority signs
+// past, which means "now", if the certificate is revoked or not valid yet, its issuer is no longer active, or another authority signs
 // for the directory by now.
 func RenewalWindow(c *ledger.Certificate, issuerActive bool, authority string, now time.Time) Window {
-	if c.State == ledger.Revoked || !issuerActive || resource.Parent(c.Issuer) != authority {
+	if c.State == ledger.Revoked || now.Before(c.NotBefore) || !issuerActive || resource.Parent(c.Issuer) != authority {
 		now = now.UTC().Truncate(time.Hour)
 		return Window{now.Add(-2 * time.Hour), now.Add(-time.Hour)}
 	}

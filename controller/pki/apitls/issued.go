@@ -75,7 +75,7 @@ func (s *Issued) Refresh(ctx context.Context) (*tls.Certificate, error) {
 	return s.current, s.failure
 }
 
-// isDue reports whether the certificate is missing, old, revoked, from a retired issuer, or not what is configured.
+// isDue reports whether the certificate is missing, old, not valid yet, revoked, from a retired issuer, or not what is configured.
 func (s *Issued) isDue(ctx context.Context, names certificate.Names) (bool, error) {
 	if s.current == nil || !certificate.OfCertificate(s.current.Leaf).Equal(names) {
 		return true, nil
@@ -88,7 +88,7 @@ func (s *Issued) isDue(ctx context.Context, names certificate.Names) (bool, erro
 		}
 		return false, err
 	}
-	if record.State != ledger.Active || !s.Clock.Now().Before(record.RenewAt) {
+	if now := s.Clock.Now(); record.State != ledger.Active || !now.Before(record.RenewAt) || now.Before(s.current.Leaf.NotBefore) {
 		return true, nil
 	}
 	issuer, err := s.Issuer(ctx, record.Issuer)

@@ -4,28 +4,22 @@ import (
 	"context"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Issues reports whether this controller can use the keys of a tenant's issuing CA, preferably one of its region. It is
-// cheap enough to call often.
-func (s *Authorities) Issues(ctx context.Context, region string) (bool, error) {
-	var names []string
-	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		names, err = state.Collect(ctx, q, func(r state.Scanner) (name string, err error) { return name, r.Scan(&name) },
-			`SELECT name FROM authorities WHERE name <> ? ORDER BY name`, SystemName)
+// ExpectedToSign returns the names of the tenants' authorities that are active, and have had an issuing CA whose key CSM holds.
+func (s *Authorities) ExpectedToSign(ctx context.Context) ([]string, error) {
+	return state.Select(ctx, s.store, state.Text, `SELECT name FROM authorities WHERE name <> ? AND state = ?
+		AND name IN (SELECT authority FROM issuers WHERE kind = ? AND key NOT LIKE ? || '%') ORDER BY name`,
+		SystemName, string(Active), string(Issuing), externalKey)
+}
+
+// CheckSigns returns why this controller cannot sign with an authority, preferably in its region. It is cheap enough to call often.
+func (s *Authorities) CheckSigns(ctx context.Context, authority, region string) error {
+	i, err := s.IssuerFor(ctx, authority, region)
+	if err != nil || s.keysReachable(ctx, i) {
 		return err
-	})
-	if err != nil {
-		return false, err
 	}
-	for _, name := range names {
-		a, err := s.getCached(ctx, name)
-		if err != nil {
-			return false, err
-		}
-		if best := s.chooseReachable(ctx, a, region); best != nil && s.keysReachable(ctx, best) {
-			return true, nil
-		}
-	}
-	return false, nil
+	return fault.New(fault.Unavailable, "signer", "the key of %s is out of reach", i.Name).
+		Do("`csm key hsm list` and `csm key kek list` show what is missing")
 }

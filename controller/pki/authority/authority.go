@@ -128,6 +128,8 @@ type Keys interface {
 type Store interface {
 	View(ctx context.Context, fn func(ctx context.Context, q state.Querier) error) error
 	Watch(names ...string) *state.Watch
+	MayPrune() bool
+	SteadyTime(now time.Time) time.Time
 }
 
 // Options holds one controller's settings.

@@ -390,8 +390,10 @@ func (s *Authorities) caTemplate(subject pkix.Name, pub crypto.PublicKey, validi
 	if err != nil {
 		return nil, err
 	}
+	// If a jump of the clock turns out to be wrong, the CA must be valid after its correction.
 	now := s.clock.Now().UTC().Truncate(time.Second)
-	return &x509.Certificate{SerialNumber: serial, Subject: subject, NotBefore: now.Add(-Backdate), NotAfter: now.Add(validity),
+	start := s.store.SteadyTime(now).Truncate(time.Second).Add(-Backdate)
+	return &x509.Certificate{SerialNumber: serial, Subject: subject, NotBefore: start, NotAfter: now.Add(validity),
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, BasicConstraintsValid: true, IsCA: true, SubjectKeyId: ski}, nil
 }
 

@@ -172,7 +172,13 @@ func insertIssuer(a *state.Apply, authority, tenant, alg string, i *clusterv1.Is
 			return err
 		}
 	}
-	now := a.Now.UnixMilli()
+	// The newest issuer signs, so the order must survive a clock that was set back.
+	var now int64
+	err = a.QueryRow(`SELECT iif(max(create_time) > ?1, max(create_time) + 1, ?1) FROM issuers WHERE authority = ?2`,
+		a.Now.UnixMilli(), authority).Scan(&now)
+	if err != nil {
+		return fmt.Errorf("read the newest issuer of %s: %w", authority, err)
+	}
 	sum := certificate.Fingerprint(i.Certificate)
 	res, err := a.Exec(`INSERT INTO issuers (name, authority, public_id, kind, region, zone, key, parent, state, crl_shards, base_urls,
 		not_before, not_after, create_time, revision, sha256, certificate) VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?) ON CONFLICT DO NOTHING`,

@@ -102,6 +102,9 @@ func (s *Authorities) Upkeep(ctx context.Context) error {
 		for _, i := range u.replace {
 			err = errors.Join(err, s.createSuccessor(ctx, &all[k], i))
 		}
+		if !s.store.MayPrune() { // a retirement is final
+			continue
+		}
 		for _, i := range u.retire {
 			err = errors.Join(err, s.retireIfUnused(ctx, i))
 		}

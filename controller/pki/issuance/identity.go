@@ -82,11 +82,19 @@ func (s *Issuance) issueIdentity(ctx context.Context, id identity.ID, csr []byte
 		return issued, err
 	}
 	signing, err := s.authorities.IssuerFor(ctx, authority.SystemName, "")
-	if err != nil || signing.Name == issued.Issuer {
+	if err != nil {
 		return issued, err
 	}
-	// The lost answer came from a root that no longer signs and may soon be untrusted, so treat this as a new request.
-	sum := sha256.Sum256([]byte(requestID + " " + signing.Name))
+	next, now := requestID+" "+signing.Name, s.clock.Now()
+	if start := issued.NotAfter.Add(-issued.life - authority.Backdate); now.Before(start) || now.After(issued.NotAfter) {
+		next += " " + now.UTC().Format("2006-01-02 15:04")
+	} else if signing.Name == issued.Issuer {
+		return issued, nil
+	}
+
+	// The lost answer was dated by another clock, or came from a root that no longer signs and may soon be untrusted.
+	// So treat this as a new request.
+	sum := sha256.Sum256([]byte(next))
 	o.record.RequestId = hex.EncodeToString(sum[:20])
 	return s.fulfilOrder(ctx, o)
 }

@@ -154,6 +154,10 @@ type Options struct {
 	HourlyCap int
 	// Observe is called for each request with its template, its fault's reason ("" for success) and its duration.
 	Observe func(template, reason string, took time.Duration)
+	// Outcome, if set, is called with the result of each order that has passed the checks of its request.
+	Outcome func(authority string, err error)
+	// SkipsClockCheck, if set, reports that the state clock is wrong and this controller's is not, so Apply must not compare them.
+	SkipsClockCheck func() bool
 	// Turns is the signer's queue, or nil if there is none.
 	Turns *signqueue.Queue
 	// Rules holds the tenants' templates and policies. If it is nil, only the built-in templates apply. Facts supplies what

@@ -259,7 +259,11 @@ type order struct {
 
 // fulfilOrder signs, records and returns the certificate. It retries if the issuer was retired meanwhile or the serial
 // is taken. If an issuer's key is unreachable, it uses another issuer, or waits a few seconds if there is none.
-func (s *Issuance) fulfilOrder(ctx context.Context, o order) (*Issued, error) {
+func (s *Issuance) fulfilOrder(ctx context.Context, o order) (_ *Issued, err error) {
+	if s.options.Outcome != nil {
+		defer func() { s.options.Outcome(o.authority, err) }()
+	}
+
 	o.unreached = map[string]bool{}
 	for attempt := 0; ; attempt++ {
 		before := len(o.unreached)
@@ -336,6 +340,9 @@ func (s *Issuance) tryOrder(ctx context.Context, o order) (*Issued, error) {
 	c.Serial, c.Subject, c.Names = der.serial, o.subject.String(), recordNames(o.names, o.subject.CommonName)
 	c.Template, c.TemplateVersion, c.Algorithm = o.template.Name, o.template.Version, string(o.parsedRequest.algorithm)
 	c.NotBeforeMs, c.NotAfterMs, c.RenewAtMs, c.SignedAtMs = now.Add(-authority.Backdate).UnixMilli(), end.UnixMilli(), renew.UnixMilli(), now.UnixMilli()
+	if s.options.SkipsClockCheck != nil && s.options.SkipsClockCheck() {
+		c.SignedAtMs = 0
+	}
 	c.HourlyCap = s.hourlyCap(o.template)
 	res, err := s.log.Propose(ctx,
 		state.Proposal{Command: c, Actor: o.actor, Reason: o.reason, Tenant: c.Tenant, Zone: c.Zone, Whole: true})

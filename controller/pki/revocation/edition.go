@@ -53,7 +53,7 @@ type listScope struct {
 	entries ledger.Entries
 	// start is the mark of a list without revocations.
 	start mark
-	// restored is the revision of the last restore or recovery; 0 without one.
+	// restored is the revision of the last restore, recovery or step back of the clock; 0 without one.
 	restored uint64
 	newest   mark
 }
@@ -72,6 +72,12 @@ func (s *Publisher) readScope(ctx context.Context, q state.Querier, i *authority
 			return scope, err
 		}
 	}
+	// A list from before the clock went back may be dated in the future, and its successor needs a higher number.
+	stepped, err := state.LastStepBack(ctx, q)
+	if err != nil {
+		return scope, err
+	}
+	scope.restored = max(scope.restored, stepped)
 	scope.newest, err = scope.lastChange(ctx, q, math.MaxInt64)
 	return scope, err
 }
@@ -123,5 +129,10 @@ func (c listScope) readEdition(
 		e.base, entries.After = &base, base.revision
 	}
 	e.revoked, err = ledger.Revocations(ctx, q, entries)
+	for k := range e.revoked {
+		if e.revoked[k].Time.After(now) { // Java accepts a certificate until the date of its revocation
+			e.revoked[k].Time = e.time
+		}
+	}
 	return e, err
 }

@@ -57,6 +57,9 @@ func (s *Publisher) status(ctx context.Context, i *authority.Issuer, serial *big
 	out.Issued = known.Issued
 	if r := known.Revoked; r != nil {
 		out.Revoked, out.At, out.Reason = true, r.Time, int(r.Reason)
+		if now := s.clock.Now(); out.At.After(now) { // Java accepts a certificate until the date of its revocation
+			out.At = now.UTC().Truncate(time.Hour)
+		}
 	}
 	return out, err
 }

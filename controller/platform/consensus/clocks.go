@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -114,6 +115,9 @@ func (n *Node) judgeClocks() {
 		if n.hasMeasuredClock(m) {
 			offsets = append(offsets, n.contacts.get(m.ID).offsetAt(now))
 		}
+	}
+	if slices.ContainsFunc(offsets, func(o time.Duration) bool { return o.Abs() > MaxClockOffset }) {
+		n.disagreed.Store(&now.mono)
 	}
 	old := n.judged.Load()
 	next := judge(n.cfg.Name, old, now, offsets, n.alone())

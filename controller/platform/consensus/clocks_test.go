@@ -10,6 +10,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -53,7 +54,6 @@ func clocked(t *testing.T) (*world, map[string]*offsetClock) {
 	return w, clocks
 }
 
-// A wrong timestamp is permanent, because the state clock never goes back.
 func TestALeaderWhoseClockIsSetDatesNotASingleWriteWithIt(t *testing.T) {
 	t.Parallel()
 	w, clocks := clocked(t)
@@ -181,6 +181,43 @@ func TestALeaderDatesWritesWhileMoreClocksAgreeThanDiffer(t *testing.T) {
 	} {
 		if got := skewed(c.offsets) == 0; got != c.writes {
 			t.Errorf("%v: writes %v", c.offsets, got)
+		}
+	}
+}
+
+func TestTheStateClockFollowsAMajorityThereAndBack(t *testing.T) {
+	t.Parallel()
+	w, clocks := clocked(t)
+	store := w.boxes[0].store
+
+	for _, by := range []time.Duration{24 * time.Hour, 0, -20 * time.Minute, 0} {
+		clocks["a"].by.Store(int64(by))
+		clocks["b"].by.Store(int64(by))
+		w.eventually(fmt.Sprint("the state clock is off by ", by), func() bool { return (time.Until(store.Now()) - by).Abs() < time.Minute })
+	}
+
+	w.leader().mustWrite("after")
+	if store.MayPrune() {
+		t.Error("pruning goes on after the jumps, want it to wait")
+	}
+}
+
+func TestAGapClosesOnceAllClocksHaveAgreedForADay(t *testing.T) {
+	now := time.Now()
+	gap := func(age time.Duration) state.Gap { return state.Gap{Revision: 7, Stepped: now.Add(-age)} }
+
+	for name, c := range map[string]struct {
+		gap    state.Gap
+		agreed time.Duration
+		want   bool
+	}{
+		"no gap":                {state.Gap{}, agreeFor, false},
+		"a recent step":         {gap(agreeFor - time.Minute), agreeFor, false},
+		"a clock differed late": {gap(2 * agreeFor), time.Hour, false},
+		"a day of agreement":    {gap(agreeFor), agreeFor, true},
+	} {
+		if got := mayConfirm(c.gap, now, c.agreed); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
 }

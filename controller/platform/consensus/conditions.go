@@ -30,6 +30,12 @@ var (
 	stateClockAhead = health.Define(health.Kind{Type: "state-clock-ahead", Scope: health.Controller,
 		Severity: health.Warning, Check: health.CheckControllers, Runbook: "clock-wrong",
 		Doc: "An earlier leader dated writes in the future."})
+	clockGap = health.Define(health.Kind{Type: "clock-gap", Scope: health.System, Severity: health.Info,
+		Check: health.CheckControllers, Runbook: "clock-wrong",
+		Doc: "The time has jumped, or all controllers were off. What cannot be undone waits for a day, or for a confirmation."})
+	leaderUnreachable = health.Define(health.Kind{Type: "leader-unreachable", Scope: health.Controller, Severity: health.Warning,
+		Check: health.CheckControllers, Observer: health.Peers,
+		Doc: "A controller follows the leader, but cannot connect to it. It takes no writes."})
 	diskLow = health.Define(health.Kind{Type: "disk-low", Scope: health.Controller, Severity: health.Error,
 		Check: health.CheckControllers, Runbook: "disk-full",
 		Doc: "A controller has too little disk space to take writes as a leader."})
@@ -55,10 +61,16 @@ func (n *Node) problems(ctx context.Context, s Status) (out []health.Condition) 
 		out = append(out, n.memberProblems(m)...)
 	}
 
-	if ahead := n.store.Now().Sub(n.cfg.Clock.Now()); ahead > MaxClockOffset {
+	if now := n.cfg.Clock.Now(); n.store.IsStuckAhead(now) && n.store.Now().Sub(now) > MaxClockOffset {
 		out = append(out, stateClockAhead.On(self,
 			"the clock of the state is %s ahead of the clock of %s: an earlier leader dated writes in the future",
-			ahead.Round(time.Second), s.Name).Do("check the clocks of all controllers"))
+			n.store.Now().Sub(now).Round(time.Second), s.Name).
+			Fix("check the clocks of all controllers; if they are right, {} sets it back", "csm system finalize-upgrade --reason WHY"))
+	}
+	if g := n.store.Gap(); g.IsOpen() {
+		out = append(out, clockGap.On("system",
+			"the time has jumped since %s; pruning, archiving and disabling idle users wait until the clocks have agreed for a day",
+			g.Before.Format(time.RFC3339)).From(g.Stepped).Fix("if the clocks are right, {} ends the wait", "csm system confirm-clock --reason WHY"))
 	}
 	if f := n.clockWrong(); f != nil {
 		out = append(out, ownClockWrong.On(self, "%s", f.Message).Do(f.Remedy))
@@ -86,6 +98,10 @@ func (n *Node) memberProblems(m MemberStatus) (out []health.Condition) {
 			m.Name, m.ClockOffset.Round(time.Second), n.cfg.Name).Do("set it (chrony, systemd-timesyncd)"))
 	}
 
+	if m.Reachable && n.isCutOff(m.ID) {
+		out = append(out, leaderUnreachable.On(name, "%s cannot connect to the leader %s, so it takes no writes", m.Name, n.Leader()).
+			Do("open port 9642 of the leader for it"))
+	}
 	if m.Reachable && m.DiskFree < m.DiskLimit {
 		out = append(out, diskLow.On(name, "the disk of %s has %.1f %% free", m.Name, m.DiskFree*100).
 			Do(fmt.Sprintf("below %.2g %% it takes no writes as a leader, except revocations at first; free or add disk space there",

@@ -43,7 +43,13 @@ func (n *Node) replaceDeadLeader(timeout time.Duration) {
 		return
 	}
 
-	if !refusesConnections(n.ctx, n.leaderAddress(), timeout) {
+	// A leader that has sent heartbeats while its port refused is behind a firewall, so a refusal says nothing about its process.
+	if n.raft.LastContact().Sub(n.contacts.get(string(leader)).at) > freshFor {
+		return
+	}
+
+	address := n.leaderAddress()
+	if !refusesConnections(n.ctx, address, timeout) {
 		return
 	}
 	n.acks.ForgetLeader(n.ctx, term)
@@ -58,15 +64,16 @@ func (n *Node) replaceDeadLeader(timeout time.Duration) {
 		return leader == "" && n.follows(term)
 	}
 
-	// Each voter counts from its own last heartbeat, and those are up to a fifth of the timeout apart.
-	for wait := timeout/5 + stagger(conf.Servers, leader, own, timeout); ; wait = timeout / 2 {
+	// A leader that lives needs time for its next heartbeat after a pause or a burst of resets. The wait also covers the other voters,
+	// whose last heartbeats are up to a fifth of the timeout apart.
+	for wait := timeout/2 + stagger(conf.Servers, leader, own, timeout); ; wait = timeout / 2 {
 		select {
 		case <-time.After(wait):
 		case <-n.ctx.Done():
 			return
 		}
 
-		if !isVacant() {
+		if !isVacant() || !refusesConnections(n.ctx, address, timeout) {
 			return
 		}
 		if n.winsPreVote(conf, term+1, timeout) && isVacant() { // another voter may have won meanwhile

@@ -109,7 +109,7 @@ func (n *Node) judgeRegions() []region.Region {
 		c := region.Controller{Name: m.Name, Region: m.Region, Leader: m.Name == leader, LeaderRTT: -1}
 		if a := n.answerOf(m); a != nil {
 			d := a.GetDuties()
-			c.Answers, c.Writes = true, hearsLeader(a) && !refused
+			c.Answers, c.Writes = true, hearsLeader(a) && !refused && !n.isCutOff(m.ID)
 			if m.ID == n.cfg.NodeID && leader == "" {
 				c.Writes = false
 			}

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/watchdog"
@@ -19,6 +20,10 @@ type Health struct {
 	DiskFree float64
 	// ClockAhead is how far the state clock is ahead of the local clock, as when an earlier leader's clock was fast.
 	ClockAhead time.Duration
+	// ClockGap means that pruning waits, because the state clock has stepped.
+	ClockGap bool
+	// OthersIssue means that another controller has just reported that it signs certificates.
+	OthersIssue bool
 	// DiskLow, ClockWrong and Excluded describe a problem and its remedy, or are nil.
 	DiskLow, ClockWrong, Excluded *fault.Error
 	// Stalled is set while a write is stuck. RecentStall is the last stall, if it ended within an hour.
@@ -37,7 +42,10 @@ func (n *Node) Health() Health {
 	h := Health{Leader: n.Leader(), Age: n.Age(), Applied: n.store.Applied(), DiskFree: float64(n.free.Load()) / 1e6,
 		ClockAhead: n.store.Now().Sub(n.cfg.Clock.Now()), DiskLow: n.diskLow.Load(), ClockWrong: n.clockDoubt(),
 		Excluded: n.excluded.Load(), Stalled: n.stalled(), CannotWrite: n.cannotWrite(),
-		Moved: n.unrecordedAddress(), LeaderChanges: n.leaders.changes.Load()}
+		Moved: n.unrecordedAddress(), LeaderChanges: n.leaders.changes.Load(), ClockGap: n.store.Gap().IsOpen()}
+	h.OthersIssue = slices.ContainsFunc(n.dir.trusted(), func(m Member) bool {
+		return m.ID != n.cfg.NodeID && n.answerOf(m).GetDuties().GetIssues()
+	})
 	if s := n.dog.LastStall(); s != nil && time.Since(s.Ended) < stallReportedFor {
 		h.RecentStall = s
 	}

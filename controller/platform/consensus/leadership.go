@@ -196,6 +196,7 @@ func (n *Node) lead(ctx context.Context) {
 	var schema sync.WaitGroup
 	defer schema.Wait()
 	schema.Go(func() { n.completeSchema(ctx) })
+	schema.Go(func() { n.keepStateClock(ctx) })
 	w := n.store.Watch("system/controllers/")
 	defer w.Close()
 	again := time.NewTicker(time.Second)
@@ -205,6 +206,7 @@ func (n *Node) lead(ctx context.Context) {
 			n.cfg.Logger.Warn("failed to update the raft configuration; trying again", "error", err)
 		}
 		n.handOverIfUnfit()
+		n.handOverIfUnreachable()
 		select {
 		case <-w.C():
 		case <-again.C:

@@ -76,6 +76,10 @@ type Node struct {
 	diskLow  atomic.Pointer[fault.Error]
 	judged   atomic.Pointer[judgement]
 	excluded atomic.Pointer[fault.Error]
+	// disagreed is when the clock of another member last differed from ours, or nil.
+	disagreed atomic.Pointer[time.Time]
+	// handedOver is when this controller last tried to hand over because it was unreachable. Only the leader's loop uses it.
+	handedOver time.Time
 	// schemaFailed says why this leader could not change the schema of the state.
 	schemaFailed atomic.Pointer[string]
 	free         atomic.Uint64 // parts per million of the disk

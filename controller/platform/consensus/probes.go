@@ -31,6 +31,8 @@ type contact struct {
 	failed error
 	// firstFailure is when a ping first failed after that answer. It counts only while failed is set.
 	firstFailure time.Time
+	// cutOff is since when the member has reported that it follows a leader which it cannot reach, or zero.
+	cutOff time.Time
 }
 
 // offsetAt returns the offset from our current clock, which may have jumped since the measurement.
@@ -111,7 +113,8 @@ func (n *Node) ping(ctx context.Context, m Member) {
 
 		c.failed = err
 		if err == nil {
-			*c = contact{at: time.Now(), rtt: rtt, offset: r.GetNow().AsTime().Sub(began.wall.Add(rtt / 2)), clock: began, answer: r}
+			*c = contact{at: time.Now(), rtt: rtt, offset: r.GetNow().AsTime().Sub(began.wall.Add(rtt / 2)), clock: began, answer: r,
+				cutOff: c.cutOffAfter(r, time.Now())}
 		}
 	})
 }
@@ -135,9 +138,14 @@ func (n *Node) pingAll(ctx context.Context) {
 func (n *Node) probe() {
 	every := time.NewTicker(probeEvery)
 	defer every.Stop()
-	for {
+	for last := n.readClock(); ; {
 		n.pingAll(n.ctx)
 		n.judgeClocks()
+		now := n.readClock()
+		if last.leapt(now).Abs() > maxLeap { // loops sleep, and caches have dropped what had expired, by the other time
+			n.store.WakeAll()
+		}
+		last = now
 		n.judgeRefusals()
 		n.judgeRegions()
 		select {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/gather"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -181,6 +180,7 @@ func (n *Node) gaveUp(ctx context.Context, last attempt, maybe bool, e *clusterv
 
 // append stamps the envelope and puts it into our own log, as the leader.
 func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
+	now := n.cfg.Clock.Now() // read first, so that unfit sees any jump that the reading includes
 	unfit := n.unfit(e.Kind)
 	if unfit != nil && e.Kind != termStart {
 		return attempt{class: notApplied, why: unfit}
@@ -192,20 +192,17 @@ func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
 	if !bounded {
 		deadline = time.Now().Add(DefaultTimeout)
 	}
-	// Never stamp earlier than the state clock, which does not go back. After a failover to a slower clock, deadlines
-	// would otherwise appear to have passed.
-	now := later(n.cfg.Clock.Now(), n.store.Now())
-	if unfit != nil { // TermStart is allowed with a bad clock, but must not advance the state clock
+	if unfit != nil { // TermStart is allowed with a bad clock, but must not move the state clock
 		now = n.store.Now()
 	}
-	if now.After(e.Deadline.AsTime()) {
+	n.store.Stamp(e, now)
+	if e.Stamp.AsTime().After(e.Deadline.AsTime()) {
 		return missed(notApplied, "deadline-passed", "the deadline of the write passed before it reached the log")
 	}
 	size := int64(len(e.Command)+len(e.Sealed)) + 512
 	if err := n.appending.Acquire(ctx, size); err != nil {
 		return missed(notApplied, "overloaded", "more than %d MiB of writes wait at the leader", MaxInFlight>>20)
 	}
-	e.Stamp = timestamppb.New(now)
 	data, err := stamped(e)
 	if err != nil {
 		n.appending.Release(size)

@@ -23,6 +23,8 @@ type Loop struct {
 	Name string
 	// AfterRestore is required. A loop without it is held.
 	AfterRestore RestoreMode
+	// Prunes is for work that goes by the age of something and cannot be undone. It is skipped while state.Store.MayPrune is false.
+	Prunes bool
 	// Leader restricts a loop with Every or Rest to the leader. A run is cancelled when leadership is lost.
 	Leader bool
 	// ByTenant is for a leader's loop that needs the keys of tenants. The part of a tenant that is bound to regions then
@@ -89,7 +91,7 @@ func (l Loop) runOnce(ctx context.Context, env Env) error {
 		ctx, cancel = while(ctx)
 		defer cancel()
 	}
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || l.Prunes && !env.Store.MayPrune() {
 		return nil
 	}
 

@@ -84,7 +84,8 @@ func Events() []events.Type {
 // Module returns the table and the commands of jobs.
 func Module() state.Module {
 	return state.Module{
-		Name: "jobs",
+		Name:   "jobs",
+		Redate: []string{state.Redate("jobs", "update_ms", "available_ms")},
 		Migrations: []state.Migration{
 			{Number: Schema, SQL: schema, Opens: "`csm job`, and backups and key rotations that resume on another controller"},
 		},
@@ -230,7 +231,7 @@ func retry(a *state.Apply, c *clusterv1.RetryJob) (*clusterv1.Empty, error) {
 const sweepBatch = 1000
 
 func sweep(a *state.Apply, c *clusterv1.SweepJobs) (*clusterv1.Empty, error) {
-	waitingSince := a.Now.Add(-maxUnclaimed).UnixMilli()
+	waitingSince := a.SteadyNow().Add(-maxUnclaimed).UnixMilli()
 	why := fault.New(fault.Unavailable, "job-unclaimed", "no controller was able to run the job for 24 hours").
 		Do("check the controllers with `csm status`, then use `csm job retry`")
 	if c.Restored {
@@ -247,6 +248,6 @@ func sweep(a *state.Apply, c *clusterv1.SweepJobs) (*clusterv1.Empty, error) {
 			return nil, err
 		}
 	}
-	endedBefore := a.Now.Add(-keepFinished).UnixMilli()
+	endedBefore := a.SteadyNow().Add(-keepFinished).UnixMilli()
 	return &clusterv1.Empty{}, remove(a, `end_ms > 0 AND end_ms < ? ORDER BY seq LIMIT ?`, endedBefore, sweepBatch)
 }

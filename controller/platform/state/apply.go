@@ -83,6 +83,7 @@ func (s *Store) applySome(logs []*raft.Log, answers []any) (int, error) {
 	if err != nil {
 		return 0, s.fail(err)
 	}
+	stepped := b.head.gap.Revision != s.head.gap.Revision
 	s.head = b.head
 	if b.w.access.seen {
 		s.accessChanged.Store(b.head.applied)
@@ -92,6 +93,9 @@ func (s *Store) applySome(logs []*raft.Log, answers []any) (int, error) {
 	}
 	s.publish()
 	s.watches.notify(b.touched)
+	if stepped { // caches hold what was true at another time, and rows that were redated
+		s.watches.notifyAll()
+	}
 	s.waiters.wake(b.head.applied)
 	return skip + n, nil
 }
@@ -183,8 +187,8 @@ func (b *batch) entry(l *raft.Log) (*clusterv1.Outcome, error) {
 		// Every controller reads the same bytes, so all of them refuse the entry.
 		return b.refuse(l, &clusterv1.Envelope{}, fault.New(fault.Invalid, "bad-envelope", "the entry is no envelope"))
 	}
-	if e.Stamp.IsValid() {
-		b.head.clock = max(b.head.clock, e.Stamp.AsTime().UnixMilli())
+	if err := b.advanceClock(l.Index, e); err != nil {
+		return nil, err
 	}
 	if e.Version > envelopeVersion {
 		return nil, b.store.checkVersion(e)

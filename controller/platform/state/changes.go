@@ -146,8 +146,7 @@ func AppliedAt(ctx context.Context, q Querier, revision uint64) (time.Time, erro
 	return Time(at), err
 }
 
-// RevisionAt returns a revision that splits the commands that called KeepTime: those up to it were applied at or before
-// the given time, and all others after it.
+// RevisionAt returns the last revision up to which all commands that called KeepTime were applied at or before the given time.
 func RevisionAt(ctx context.Context, q Querier, at time.Time) (uint64, error) {
 	legacy, err := legacyRevisionAt(ctx, q, at)
 	if err != nil {
@@ -157,12 +156,12 @@ func RevisionAt(ctx context.Context, q Querier, at time.Time) (uint64, error) {
 		return legacy, err
 	}
 	var revision uint64
-	_, err = Found(q.QueryRowContext(ctx, "SELECT idx FROM revision_times WHERE time <= ? ORDER BY time DESC, idx DESC LIMIT 1",
-		at.UnixMilli()).Scan(&revision))
+	err = q.QueryRowContext(ctx, `SELECT coalesce(max(idx), 0) FROM revision_times
+		WHERE idx < coalesce((SELECT min(+idx) FROM revision_times WHERE time > ?), 1 << 62)`, at.UnixMilli()).Scan(&revision)
 	return max(legacy, revision), err
 }
 
-// legacyRevisionAt searches the rows of earlier releases. The state clock is monotonic, so a binary search works.
+// legacyRevisionAt searches the rows of earlier releases. Their clock never went back, so a binary search works.
 func legacyRevisionAt(ctx context.Context, q Querier, at time.Time) (uint64, error) {
 	var low, high int64 // revisions <= low are not after at; revisions >= high are
 	if err := q.QueryRowContext(ctx, "SELECT coalesce(max(idx), 0) + 1 FROM audit").Scan(&high); err != nil {

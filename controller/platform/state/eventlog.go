@@ -52,7 +52,7 @@ func (b *batch) beginEvents() error {
 // writeEvents appends the events of a command.
 func (b *batch) writeEvents(a *Apply, refusal *fault.Error) error {
 	if a.keepTime && refusal == nil {
-		if err := b.exec("INSERT INTO revision_times (idx, time) VALUES (?, ?)", a.Index, b.head.clock); err != nil {
+		if err := b.exec("INSERT OR IGNORE INTO revision_times (idx, time) VALUES (?, ?)", a.Index, b.head.clock); err != nil {
 			return err
 		}
 	}

@@ -92,13 +92,17 @@ func SearchEvents(ctx context.Context, q Querier, b EventBounds, f events.Filter
 	found []events.Event, next uint64, err error,
 ) {
 	low, next := b.First, min(before, b.Next)
+	runs, err := b.splitAtSteps(ctx, q)
+	if err != nil {
+		return nil, 0, err
+	}
 	if !f.From.IsZero() {
-		if low, err = b.firstWith(ctx, q, "time", f.From.UnixMilli()); err != nil {
+		if low, err = runs.firstFrom(ctx, q, f.From); err != nil {
 			return nil, 0, err
 		}
 	}
 	if !f.To.IsZero() {
-		high, err := b.firstWith(ctx, q, "time", f.To.UnixMilli()+1)
+		high, err := runs.endBefore(ctx, q, f.To)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -124,9 +128,54 @@ func (b EventBounds) FirstAtRevision(ctx context.Context, q Querier, revision ui
 	return b.firstWith(ctx, q, "revision", int64(revision))
 }
 
-// FirstAtTime returns the position of the first event at or after a time, or Next if there is none.
+// FirstAtTime returns the position up to which the events happened before a time. An event that a wrong clock dated later counts too,
+// once an event since the last step of the clock is old enough.
 func (b EventBounds) FirstAtTime(ctx context.Context, q Querier, at time.Time) (uint64, error) {
-	return b.firstWith(ctx, q, "time", at.UnixMilli())
+	runs, err := b.splitAtSteps(ctx, q)
+	if err != nil {
+		return 0, err
+	}
+
+	newest := runs[len(runs)-1]
+	if first, err := newest.firstWith(ctx, q, "time", at.UnixMilli()); err != nil || first > newest.First {
+		return first, err
+	}
+	return runs.firstFrom(ctx, q, at)
+}
+
+// eventRuns are the parts of the log between the steps of the clock, oldest first. Time grows within each. There is at least one.
+type eventRuns []EventBounds
+
+func (b EventBounds) splitAtSteps(ctx context.Context, q Querier) (runs eventRuns, err error) {
+	starts, err := Collect(ctx, q, func(row Scanner) (seq uint64, err error) {
+		err = row.Scan(&seq)
+		return seq, err
+	}, "SELECT next_event FROM clock_steps WHERE next_event > ? AND next_event < ? ORDER BY idx", b.First, b.Next)
+
+	for _, start := range starts {
+		runs, b.First = append(runs, EventBounds{First: b.First, Next: start}), start
+	}
+	return append(runs, b), err
+}
+
+// firstFrom returns the position of the first event that is dated at or after a time, or the end of the log.
+func (runs eventRuns) firstFrom(ctx context.Context, q Querier, at time.Time) (first uint64, err error) {
+	for _, run := range runs {
+		if first, err = run.firstWith(ctx, q, "time", at.UnixMilli()); err != nil || first < run.Next {
+			break
+		}
+	}
+	return first, err
+}
+
+// endBefore returns the position after the last event that is dated at or before a time, or the start of the log.
+func (runs eventRuns) endBefore(ctx context.Context, q Querier, at time.Time) (end uint64, err error) {
+	for _, run := range slices.Backward(runs) {
+		if end, err = run.firstWith(ctx, q, "time", at.UnixMilli()+1); err != nil || end > run.First {
+			break
+		}
+	}
+	return end, err
 }
 
 // firstWith returns the first position at which a column is at least value. The column must grow with the position.

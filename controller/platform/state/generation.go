@@ -120,6 +120,9 @@ func readHead(ctx context.Context, q Querier) (h head, err error) {
 	if h.force, err = readForce(ctx, q); err != nil {
 		return h, err
 	}
+	if h.gap, err = readGap(ctx, q); err != nil {
+		return h, err
+	}
 	bounds, err := ReadEventBounds(ctx, q)
 	h.nextEvent = bounds.Next
 	return h, err

@@ -29,6 +29,8 @@ type Module struct {
 	SystemTables string
 	// AccessTables are those of its tables that decide who may do what, separated by spaces. See Store.CheckAuthorized.
 	AccessTables string
+	// Redate holds the statements that repair rows which a wrong clock dated in the future. ?1 is the present. See Redate and Shorten.
+	Redate []string
 	// DeleteTenant runs in the command that deletes a tenant. It does what TenantData cannot declare: it refuses, records events, or
 	// deletes rows that do not name the tenant.
 	DeleteTenant func(a *Apply, tenant string) error
@@ -108,7 +110,7 @@ type Apply struct {
 	Index uint64
 	// Part is the command's position in its group, or 0 if it has the entry to itself. See AllowGroups.
 	Part int
-	// Now is the state clock: max(previous, the leader's stamp). Stored as unix milliseconds.
+	// Now is the state clock: the leader's time. It goes back only in a step; see Gap. Stored as unix milliseconds.
 	Now time.Time
 	// Envelope holds the command's actor, reason and tenant.
 	Envelope *clusterv1.Envelope

@@ -75,7 +75,7 @@ CREATE TABLE kept_counts (
 	actor TEXT PRIMARY KEY,
 	count INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;
-`}, {Number: 3, SQL: rebuildSchema}, {Number: Finalizing, SQL: finalizedSchema}}
+`}, {Number: 3, SQL: rebuildSchema}, {Number: Finalizing, SQL: finalizedSchema}, clockSteps}
 
 // first lists the migrations of the first release. They are in force in every new file, because a joining controller
 // may replay the log from its first entry. Later changes come into force through commands in the log. Never add to this

@@ -27,7 +27,7 @@ type Options struct {
 	ClusterID, NodeID string
 	// Modules supply the tables and commands.
 	Modules []Module
-	// Clock drives the checkpointer and defaults to the real clock. Apply never uses it.
+	// Clock drives the checkpointer, measures the time between commands, and defaults to the real clock. Apply never uses it.
 	Clock clockwork.Clock
 	// Logger may be nil, which disables logging.
 	Logger *slog.Logger
@@ -62,7 +62,8 @@ type Store struct {
 	current *generation
 	closed  bool
 
-	applied, appliedTerm, stateClock atomic.Uint64
+	applied, appliedTerm atomic.Uint64
+	reading              atomic.Pointer[clockReading]
 	// accessChanged is at least the index of the last write to a Module.AccessTables.
 	accessChanged atomic.Uint64
 	// inForce is the schema that readers see.
@@ -92,6 +93,8 @@ type head struct {
 	applied, term uint64
 	// clock is the state clock in unix milliseconds.
 	clock int64
+	// gap follows from the table clock_steps.
+	gap Gap
 	// commands counts all commands ever applied. Pruning runs at fixed multiples, independent of batch boundaries.
 	commands uint64
 	// changesAfter is the revision after which all changes can still be listed.
@@ -169,6 +172,8 @@ func (s *Store) register() error {
 	HandleSince(&s.registry, Finalizing, finalize)
 	HandleSince(&s.registry, AuditEvents, recordEvents)
 	HandleSince(&s.registry, AuditEvents, convertAuditRows)
+	HandleSince(&s.registry, Release13, confirmClock)
+	HandleSince(&s.registry, Release13, func(*Apply, *clusterv1.StepClock) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, nil })
 	s.registry.Routine(&clusterv1.Marker{})
 	// Marker and TermStart do nothing by default, but a module may register its own handlers for them.
 	if s.registry.handlers[Kind(&clusterv1.Marker{})] == nil {
@@ -207,7 +212,7 @@ func (s *Store) createFirst(ctx context.Context) (uint64, error) {
 
 // publish makes the head visible to readers. Call it only after the commit.
 func (s *Store) publish() {
-	s.stateClock.Store(uint64(s.head.clock))
+	s.publishClock()
 	s.appliedTerm.Store(s.head.term)
 	s.inForce.Store(new(s.head.force)) // a copy, because the next batch overwrites head while others read
 	s.applied.Store(s.head.applied)
@@ -218,9 +223,6 @@ func (s *Store) Applied() uint64 { return s.applied.Load() }
 
 // AppliedTerm is the term of the entry at Applied.
 func (s *Store) AppliedTerm() uint64 { return s.appliedTerm.Load() }
-
-// Now is the state clock: the newest stamp applied. A leader whose clock is far behind it must not stamp.
-func (s *Store) Now() time.Time { return time.UnixMilli(int64(s.stateClock.Load())).UTC() }
 
 // fail calls Options.Fatal to end the process. The store applies no further entries.
 func (s *Store) fail(err error) error {

@@ -94,4 +94,4 @@ var own = Module{Name: "state", TenantData: []TenantData{
 	{Tables: "audit_events", Kept: "the shredding of the tenant's keys makes them unreadable",
 		Protected: "Audit events after the binding: reasons, subjects of application certificates, and the text of refused requests"},
 }, SystemTables: `meta local_meta migrations local_migrations local_since finalized_schema schema_rebuild schema_cursor
-	revision_times audit_bounds`}
+	revision_times audit_bounds clock_steps`}

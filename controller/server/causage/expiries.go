@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/inventory/appcerts"
@@ -26,8 +27,9 @@ const selectOwn = `SELECT kind, name, not_after, iif(kind = 'peer', certificate,
 const selectAccepted = `SELECT name FROM issuers WHERE kind = 'issuing'
 	AND authority IN (SELECT authority FROM issuers WHERE name IN (SELECT value FROM json_each(?1)))`
 
-// Expiries returns all that a cluster and its clients depend on, beside the certificates of its nodes. The first to expire is first.
-func (f *Finder) Expiries(ctx context.Context, cluster string) ([]fleet.ClusterExpiry, error) {
+// Expiries returns what a cluster and its clients depend on, beside the certificates of its nodes, in order of expiry from a time on.
+// Only the first atLeast entries are sure to have no gap.
+func (f *Finder) Expiries(ctx context.Context, cluster string, from time.Time, atLeast int) ([]fleet.ClusterExpiry, error) {
 	cas, err := state.Read(ctx, f.Env.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
 		return clusterCAs(ctx, q, cluster, f.Env.Clock.Now())
 	})
@@ -51,12 +53,22 @@ func (f *Finder) Expiries(ctx context.Context, cluster string) ([]fleet.ClusterE
 	if err != nil {
 		return nil, err
 	}
-	applications, err := f.applicationExpiries(ctx, resource.Segment(cluster, "tenants"), string(names))
+	applications, err := f.acceptedCertificates(ctx, resource.Segment(cluster, "tenants"), string(names))
 	if err != nil {
 		return nil, fmt.Errorf("read the certificates that %s accepts: %w", cluster, err)
 	}
 
-	all := slices.Concat(own, gateways, applications)
+	all := slices.DeleteFunc(slices.Concat(own, gateways), func(e fleet.ClusterExpiry) bool { return e.NotAfter.Before(from) })
+	applications = slices.DeleteFunc(applications, func(c appcerts.Certificate) bool { return c.NotAfter().Before(from) })
+	slices.SortFunc(applications, func(a, b appcerts.Certificate) int { return appcerts.ByExpiry(&a, &b) })
+	for k := range applications {
+		c := &applications[k]
+		if k >= atLeast && c.IsValidAt(applications[k-1].NotAfter()) { // names order those of one time, so all of them are needed
+			break
+		}
+		all = append(all, fleet.ClusterExpiry{Kind: "certificate", Name: c.Name(), Subject: c.Subject, NotAfter: c.NotAfter()})
+	}
+
 	slices.SortFunc(all, func(a, b fleet.ClusterExpiry) int {
 		return cmp.Or(a.NotAfter.Compare(b.NotAfter), cmp.Compare(a.Name, b.Name))
 	})
@@ -86,9 +98,9 @@ func (f *Finder) gatewayExpiries(ctx context.Context, cluster string) ([]fleet.C
 	return slices.Collect(maps.Values(last)), nil
 }
 
-// applicationExpiries returns the valid certificates that no single cluster owns, and that the CAs in a JSON array accept.
+// acceptedCertificates returns the valid certificates that no single cluster owns, and that the CAs in a JSON array accept.
 // It takes the newest of each subject, and the one of each holder.
-func (f *Finder) applicationExpiries(ctx context.Context, tenant, cas string) (out []fleet.ClusterExpiry, _ error) {
+func (f *Finder) acceptedCertificates(ctx context.Context, tenant, cas string) ([]appcerts.Certificate, error) {
 	accepted, err1 := state.SelectSet(ctx, f.Env.Store, selectAccepted, cas)
 	bundleRoles, err2 := state.SelectSet(ctx, f.Env.Store, `SELECT DISTINCT role FROM bundle_versions`)
 	bundled, err3 := state.SelectSet(ctx, f.Env.Store, `SELECT certificate FROM bundle_versions`)
@@ -107,18 +119,14 @@ func (f *Finder) applicationExpiries(ctx context.Context, tenant, cas string) (o
 		case isDatabaseLogin(c), bundleRoles[c.FirstName()]:
 			return false
 		}
-		return !bundled[c.Name()]
-	}
-	add := func(c *appcerts.Certificate) {
-		out = append(out, fleet.ClusterExpiry{Kind: "certificate", Name: c.Name(), Subject: c.Subject, NotAfter: c.NotAfter()})
+		return len(bundled) == 0 || !bundled[c.Name()]
 	}
 
-	newest, err := f.AppCerts.Last(ctx, tenant, appcerts.ByIssuance, counts)
+	out, err := f.AppCerts.Last(ctx, tenant, appcerts.ByIssuance, counts)
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range newest {
-		add(&c)
+	for _, c := range out {
 		delete(inHolders, string(c.SHA256[:]))
 	}
 
@@ -127,7 +135,7 @@ func (f *Finder) applicationExpiries(ctx context.Context, tenant, cas string) (o
 	}
 	err = f.AppCerts.Each(ctx, tenant, func(c *appcerts.Certificate) {
 		if inHolders[string(c.SHA256[:])] && counts(c) {
-			add(c)
+			out = append(out, *c)
 		}
 	})
 	return out, err

@@ -32,6 +32,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/signqueue"
+	"github.com/cassandra-security-manager/csm/controller/pki/outage"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
@@ -61,6 +62,7 @@ type Domain struct {
 	Archive     *archive.Archive
 	Keyspace    *keyspace.Keyspace
 	Issuance    *issuance.Issuance
+	Outages     *outage.Watch
 	Handout     *serverkeys.Handout
 	Rules       *rules.Rulebooks
 	Turns       *signqueue.Queue
@@ -134,6 +136,9 @@ func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, st
 
 // JudgeClock returns an error if this controller's clock is known to be wrong.
 func (d *Domain) JudgeClock() error {
+	if d.quorum == nil { // a private copy of the state has no other clock
+		return nil
+	}
 	if f := d.quorum.Health().ClockWrong; f != nil {
 		return f
 	}
@@ -147,6 +152,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 	d := &Domain{Store: store, Log: log, Keyring: ring, Metrics: m}
 	d.Authorities = authority.New(store, log, d.Keyring, clock, rand.Reader,
 		authority.Options{Addresses: cfg.AddressesIn(store), NameResponder: cfg.PKIOCSP, KeepIssuers: !cfg.CARenewal})
+	d.Outages = &outage.Watch{Authorities: d.Authorities, Store: store, Clock: clock, Region: cfg.Region, JudgeClock: d.JudgeClock}
 	d.Publisher = revocation.New(d.Authorities, store, ring, clock, rand.Reader,
 		revocation.Options{MaxStateAge: cfg.PKIMaxStateAge, RestoredAt: restoredAt})
 	d.Keyspace = keyspace.New(cfg.Ledger, cassandra.Table, archivering.Table)
@@ -161,8 +167,9 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 	d.Fleet.FollowRuns(migration.ReadSteps)
 	d.Issuance = issuance.New(d.Authorities, log, clock, rand.Reader,
 		issuance.Options{HourlyCap: cfg.Limits.CertificatesPerHour,
-			Observe: d.Metrics.ObserveIssue, Turns: d.Turns,
-			Rules: d.Rules, Facts: ruleFacts(store, certificates, d.Fleet)})
+			Observe: d.Metrics.ObserveIssue, Turns: d.Turns, Outcome: d.Outages.Note,
+			SkipsClockCheck: func() bool { return store.IsStuckAhead(clock.Now()) && d.JudgeClock() == nil },
+			Rules:           d.Rules, Facts: ruleFacts(store, certificates, d.Fleet)})
 	d.Handout = serverkeys.New(store, log, d.Keyring, clock)
 	d.Joining = joining.New(store, log, clock)
 	d.Rollouts = rollout.New(store, log, clock)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // quorumCollector asks for the status of the quorum at each scrape.
@@ -33,12 +34,13 @@ var (
 	clockOffset = feature.Desc("csm_clock_offset_seconds", "Clock of another controller minus this one's.", "peer")
 	clockAhead  = feature.Desc("csm_state_clock_ahead_seconds",
 		"Clock of the state minus this controller's: above 0, an earlier leader dated writes in the future.")
+	clockGap = feature.Desc("csm_state_clock_gap", "1 while pruning waits, because the time has jumped or all controllers were off.")
 	diskFree = feature.Desc("csm_disk_free_ratio", "Free share of the disk that holds the data folder.")
 )
 
 func (q quorumCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{hasLeader, healthyVoters, allVoters, leaderChanges, appliedIndex, appliedLag,
-		stateAge, clockOffset, clockAhead, diskFree} {
+		stateAge, clockOffset, clockAhead, clockGap, diskFree} {
 		ch <- d
 	}
 }
@@ -51,6 +53,7 @@ func (q quorumCollector) Collect(ch chan<- prometheus.Metric) {
 	feature.Gauge(ch, appliedIndex, float64(h.Applied))
 	feature.Gauge(ch, appliedLag, float64(h.Lag))
 	feature.Gauge(ch, clockAhead, max(0, h.ClockAhead.Seconds()))
+	feature.Gauge(ch, clockGap, float64(state.Flag(h.ClockGap)))
 	ch <- prometheus.MustNewConstMetric(leaderChanges, prometheus.CounterValue, float64(h.LeaderChanges))
 	if h.Age != consensus.AgeUnknown {
 		feature.Gauge(ch, stateAge, h.Age.Seconds())

@@ -23,12 +23,12 @@ func (u *Upkeep) regionsLoop(ctx context.Context, agents *agentapi.Server) error
 		if time.Since(looked) >= keysEvery {
 			looked = time.Now()
 			soon, cancel := context.WithTimeout(ctx, keysEvery)
-			issues, err := u.Domain.Authorities.Issues(soon, u.Config.Region)
+			err := u.Domain.Outages.Check(soon, u.Node.Health().OthersIssue)
 			cancel()
 			if err != nil && ctx.Err() == nil {
 				u.Logger.Debug("failed to look for a CA that can sign", "error", err)
 			}
-			u.issues.Store(err == nil && issues)
+			u.issues.Store(err == nil && u.Domain.Outages.Signs())
 		}
 		var places []*agentv1.ControllerPlace
 		for _, d := range u.Node.Doors() {

@@ -21,7 +21,8 @@ func renewalTime(leaf *x509.Certificate) time.Time {
 // change to wake it.
 const identityRetry = 2 * time.Second
 
-// identityLoop renews this controller's certificate at two thirds of its life and follows the system bundle.
+// identityLoop renews this controller's certificate at two thirds of its life, or if it is not valid yet.
+// It also follows the system bundle.
 func (u *Upkeep) identityLoop(ctx context.Context) error {
 	w := u.Domain.Store.Watch("system/")
 	defer w.Close()
@@ -36,12 +37,14 @@ func (u *Upkeep) identityLoop(ctx context.Context) error {
 			u.Logger.Warn("failed to read which root signs identities; trying again", "error", err)
 			next = identityRetry
 		}
-		if due := renewalTime(u.Identity.Leaf()); moves || time.Now().After(due) {
+		leaf, now := u.Identity.Leaf(), time.Now()
+		invalid := now.Before(leaf.NotBefore) || now.After(leaf.NotAfter)
+		if due := renewalTime(leaf); moves || invalid || now.After(due) {
 			if err := u.renewIdentity(ctx); err != nil {
 				u.Logger.Warn("failed to renew this controller's certificate; trying again", "not_after", u.Identity.Leaf().NotAfter, "error", err)
 				next = min(next, time.Minute)
-				if moves || time.Now().After(u.Identity.Leaf().NotAfter) {
-					// Retry soon: agents and administrators reject an expired certificate, and a rotation waits for
+				if moves || invalid {
+					// Retry soon: agents and administrators reject an invalid certificate, and a rotation waits for
 					// this controller.
 					next = identityRetry
 				}
@@ -92,6 +95,10 @@ func (u *Upkeep) hasTurn(ctx context.Context) (bool, error) {
 }
 
 func (u *Upkeep) renewIdentity(ctx context.Context) error {
+	if err := u.Domain.JudgeClock(); err != nil {
+		return err
+	}
+
 	csr, err := certificate.NewRequest(u.Identity.Key, certificate.Names{})
 	if err != nil {
 		return err

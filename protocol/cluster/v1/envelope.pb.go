@@ -66,6 +66,8 @@ type Envelope struct {
 	AuthorizedAt uint64 `protobuf:"varint,160,opt,name=authorized_at,json=authorizedAt,proto3" json:"authorized_at,omitempty"`
 	// Term in which the leader checked authorized_at. Apply refuses the command in an entry of another term.
 	CheckedInTerm uint64 `protobuf:"varint,161,opt,name=checked_in_term,json=checkedInTerm,proto3" json:"checked_in_term,omitempty"`
+	// Set by the leader if the stamp does not continue the state clock. Apply ignores it until schema 10300 is in force.
+	StepsClock    bool `protobuf:"varint,162,opt,name=steps_clock,json=stepsClock,proto3" json:"steps_clock,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -245,6 +247,13 @@ func (x *Envelope) GetCheckedInTerm() uint64 {
 		return x.CheckedInTerm
 	}
 	return 0
+}
+
+func (x *Envelope) GetStepsClock() bool {
+	if x != nil {
+		return x.StepsClock
+	}
+	return false
 }
 
 // RestrictionLevel holds the widest scopes of a caller's rights: 0 none, 1 the cluster, 2 the tenant, 3 the system.
@@ -556,6 +565,89 @@ func (x *TermStart) GetLeader() string {
 	return ""
 }
 
+// StepClock only carries a stamp, so that the state clock follows the leader's without another write.
+type StepClock struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepClock) Reset() {
+	*x = StepClock{}
+	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepClock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepClock) ProtoMessage() {}
+
+func (x *StepClock) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepClock.ProtoReflect.Descriptor instead.
+func (*StepClock) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{6}
+}
+
+// ConfirmClock says that the present time is right, after the state clock has stepped. Replies Empty.
+type ConfirmClock struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Index of the newest step that the proposer knows.
+	Step          uint64 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmClock) Reset() {
+	*x = ConfirmClock{}
+	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmClock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmClock) ProtoMessage() {}
+
+func (x *ConfirmClock) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmClock.ProtoReflect.Descriptor instead.
+func (*ConfirmClock) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ConfirmClock) GetStep() uint64 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
 // Marker asks every controller for the checksum of its state at this entry's index.
 type Marker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -565,7 +657,7 @@ type Marker struct {
 
 func (x *Marker) Reset() {
 	*x = Marker{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +669,7 @@ func (x *Marker) String() string {
 func (*Marker) ProtoMessage() {}
 
 func (x *Marker) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +682,7 @@ func (x *Marker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marker.ProtoReflect.Descriptor instead.
 func (*Marker) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{8}
 }
 
 // Empty is the reply of commands that have nothing to say.
@@ -602,7 +694,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -614,7 +706,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -627,7 +719,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{9}
 }
 
 // ChangeSchema brings one migration or alteration into force, at the same index on every controller. The leader
@@ -643,7 +735,7 @@ type ChangeSchema struct {
 
 func (x *ChangeSchema) Reset() {
 	*x = ChangeSchema{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +747,7 @@ func (x *ChangeSchema) String() string {
 func (*ChangeSchema) ProtoMessage() {}
 
 func (x *ChangeSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +760,7 @@ func (x *ChangeSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchema.ProtoReflect.Descriptor instead.
 func (*ChangeSchema) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ChangeSchema) GetNumber() uint32 {
@@ -698,7 +790,7 @@ type SchemaChanged struct {
 
 func (x *SchemaChanged) Reset() {
 	*x = SchemaChanged{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[9]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -710,7 +802,7 @@ func (x *SchemaChanged) String() string {
 func (*SchemaChanged) ProtoMessage() {}
 
 func (x *SchemaChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[9]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -723,7 +815,7 @@ func (x *SchemaChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemaChanged.ProtoReflect.Descriptor instead.
 func (*SchemaChanged) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SchemaChanged) GetDone() bool {
@@ -744,7 +836,7 @@ var File_cluster_v1_envelope_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\n" +
-	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xc0\x06\n" +
+	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xe2\x06\n" +
 	"\bEnvelope\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x02id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x02id\x126\n" +
@@ -767,7 +859,9 @@ const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\fprecondition\x18z \x01(\v2\x1c.csm.cluster.v1.PreconditionR\fprecondition\x127\n" +
 	"\x05level\x18\x98\x01 \x01(\v2 .csm.cluster.v1.RestrictionLevelR\x05level\x12$\n" +
 	"\rauthorized_at\x18\xa0\x01 \x01(\x04R\fauthorizedAt\x12'\n" +
-	"\x0fchecked_in_term\x18\xa1\x01 \x01(\x04R\rcheckedInTerm\"B\n" +
+	"\x0fchecked_in_term\x18\xa1\x01 \x01(\x04R\rcheckedInTerm\x12 \n" +
+	"\vsteps_clock\x18\xa2\x01 \x01(\bR\n" +
+	"stepsClock\"B\n" +
 	"\x10RestrictionLevel\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\rR\x05scope\x12\x18\n" +
 	"\aofficer\x18\x02 \x01(\rR\aofficer\"O\n" +
@@ -787,7 +881,10 @@ const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\x06remedy\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80 R\x06remedy\"@\n" +
 	"\tTermStart\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x1f\n" +
-	"\x06leader\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x06leader\"\b\n" +
+	"\x06leader\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x06leader\"\v\n" +
+	"\tStepClock\"\"\n" +
+	"\fConfirmClock\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\x04R\x04step\"\b\n" +
 	"\x06Marker\"\a\n" +
 	"\x05Empty\":\n" +
 	"\fChangeSchema\x12\x16\n" +
@@ -809,7 +906,7 @@ func file_cluster_v1_envelope_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_envelope_proto_rawDescData
 }
 
-var file_cluster_v1_envelope_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_cluster_v1_envelope_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_cluster_v1_envelope_proto_goTypes = []any{
 	(*Envelope)(nil),              // 0: csm.cluster.v1.Envelope
 	(*RestrictionLevel)(nil),      // 1: csm.cluster.v1.RestrictionLevel
@@ -817,19 +914,21 @@ var file_cluster_v1_envelope_proto_goTypes = []any{
 	(*Outcome)(nil),               // 3: csm.cluster.v1.Outcome
 	(*Fault)(nil),                 // 4: csm.cluster.v1.Fault
 	(*TermStart)(nil),             // 5: csm.cluster.v1.TermStart
-	(*Marker)(nil),                // 6: csm.cluster.v1.Marker
-	(*Empty)(nil),                 // 7: csm.cluster.v1.Empty
-	(*ChangeSchema)(nil),          // 8: csm.cluster.v1.ChangeSchema
-	(*SchemaChanged)(nil),         // 9: csm.cluster.v1.SchemaChanged
-	(*timestamppb.Timestamp)(nil), // 10: google.protobuf.Timestamp
+	(*StepClock)(nil),             // 6: csm.cluster.v1.StepClock
+	(*ConfirmClock)(nil),          // 7: csm.cluster.v1.ConfirmClock
+	(*Marker)(nil),                // 8: csm.cluster.v1.Marker
+	(*Empty)(nil),                 // 9: csm.cluster.v1.Empty
+	(*ChangeSchema)(nil),          // 10: csm.cluster.v1.ChangeSchema
+	(*SchemaChanged)(nil),         // 11: csm.cluster.v1.SchemaChanged
+	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
 }
 var file_cluster_v1_envelope_proto_depIdxs = []int32{
-	10, // 0: csm.cluster.v1.Envelope.deadline:type_name -> google.protobuf.Timestamp
-	10, // 1: csm.cluster.v1.Envelope.stamp:type_name -> google.protobuf.Timestamp
+	12, // 0: csm.cluster.v1.Envelope.deadline:type_name -> google.protobuf.Timestamp
+	12, // 1: csm.cluster.v1.Envelope.stamp:type_name -> google.protobuf.Timestamp
 	2,  // 2: csm.cluster.v1.Envelope.precondition:type_name -> csm.cluster.v1.Precondition
 	1,  // 3: csm.cluster.v1.Envelope.level:type_name -> csm.cluster.v1.RestrictionLevel
 	4,  // 4: csm.cluster.v1.Outcome.fault:type_name -> csm.cluster.v1.Fault
-	10, // 5: csm.cluster.v1.Outcome.time:type_name -> google.protobuf.Timestamp
+	12, // 5: csm.cluster.v1.Outcome.time:type_name -> google.protobuf.Timestamp
 	6,  // [6:6] is the sub-list for method output_type
 	6,  // [6:6] is the sub-list for method input_type
 	6,  // [6:6] is the sub-list for extension type_name
@@ -848,7 +947,7 @@ func file_cluster_v1_envelope_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_envelope_proto_rawDesc), len(file_cluster_v1_envelope_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -66,8 +66,8 @@ func again(p *controllers.Problem) bool {
 // what the controllers leave them of the processors.
 func Start(s Spec, bin string) (*Fleet, error) { return StartIn(nil, s, bin) }
 
-// StartIn starts it in a host of a lab; nil is this machine.
-func StartIn(h *netlab.Host, s Spec, bin string) (*Fleet, error) {
+// StartIn starts it in a host of a lab; nil is this machine. env is added to its environment.
+func StartIn(h *netlab.Host, s Spec, bin string, env ...string) (*Fleet, error) {
 	data, err := json.Marshal(s)
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func StartIn(h *netlab.Host, s Spec, bin string) (*Fleet, error) {
 
 	lessGC := []string{"GOGC=400", "GOMEMLIMIT=7GiB"} // two simulators and three controllers fit into 24 GB
 	p, err := process.Start(process.Spec{Name: "fleetsim", Network: network, Path: "nice",
-		Args: []string{"-n", "4", filepath.Join(bin, "fleetsim"), name}, Env: lessGC, Dir: s.Dir, Log: name + ".log"})
+		Args: []string{"-n", "4", filepath.Join(bin, "fleetsim"), name}, Env: append(lessGC, env...), Dir: s.Dir, Log: name + ".log"})
 	return &Fleet{s, p, h}, err
 }
 

@@ -51,7 +51,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			s.ruleRoutes()
 		},
 		Metrics: []feature.Metrics{s.metrics()},
-		Loops: []feature.Loop{{Name: "expire approvals", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
+		Loops: []feature.Loop{{Name: "expire approvals", Prunes: true, AfterRestore: feature.Local, Leader: true, Every: time.Minute,
 			Run: s.approvals.Expire}},
 	}
 }

@@ -62,7 +62,7 @@ func Feature(logins *login.Service, d Deps) feature.Feature {
 		Authenticators: []rest.Authenticator{authenticator{logins}},
 		Peers:          func(r grpc.ServiceRegistrar) { clusterv1.RegisterLoginServiceServer(r, logins) },
 		Loops: []feature.Loop{
-			{Name: "prune sessions and unused users", AfterRestore: feature.Local, Leader: true, Every: time.Minute, Run: logins.Prune},
+			{Name: "prune sessions and unused users", Prunes: true, AfterRestore: feature.Local, Leader: true, Every: time.Minute, Run: logins.Prune},
 			{Name: "look for leavers", AfterRestore: feature.Live, Leader: true, Every: login.SweepEvery, Run: logins.Sweep},
 			{Name: "rotate the key that signs tokens", AfterRestore: feature.Local, Leader: true, Every: 5 * time.Second,
 				Sparing: true, Run: logins.RotateKeyIfDue},

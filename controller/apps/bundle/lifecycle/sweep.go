@@ -29,7 +29,8 @@ func (s *Service) Sweep(ctx context.Context) error {
 		if restore, err := restored.Read(ctx, q); err != nil || restore.Held { // it may have been renewed after the backup
 			return false, err
 		}
-		return bundle.AnyDue(ctx, q, s.Clock.Now())
+		now := s.Clock.Now()
+		return bundle.AnyDue(ctx, q, now, s.Store.SteadyTime(now))
 	})
 	if err == nil && due {
 		_, err = s.Log.Propose(ctx, state.Proposal{Command: &clusterv1.ExpireBundles{}, Actor: systemActor})

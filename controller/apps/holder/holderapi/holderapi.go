@@ -63,7 +63,7 @@ func Feature(env feature.Env, l ledger.Ledger, issuer *issuance.Issuance, books 
 			{Name: "end the bundles of revoked certificates", AfterRestore: feature.Live, Leader: true, Every: time.Minute,
 				Rest: time.Second, Wake: []string{ledger.WithdrawalSignal},
 				Run: func(ctx context.Context) error { return holder.EndWithdrawn(ctx, env) }},
-			{Name: "prune holders", AfterRestore: feature.Live, Leader: true, Every: time.Hour,
+			{Name: "prune holders", Prunes: true, AfterRestore: feature.Live, Leader: true, Every: time.Hour,
 				Run: func(ctx context.Context) error { return holder.Prune(ctx, env.Store, env.Log) }},
 		},
 	}

@@ -30,7 +30,7 @@ func Feature(env feature.Env) feature.Feature {
 		},
 		Routes:   func(a *rest.API) { routes(a, p) },
 		Diagnose: p.Conditions,
-		Loops:    []feature.Loop{{Name: "remove pods that have left", AfterRestore: feature.Held, Leader: true, Every: time.Minute, Run: p.RemoveLeft}},
+		Loops:    []feature.Loop{{Name: "remove pods that have left", Prunes: true, AfterRestore: feature.Held, Leader: true, Every: time.Minute, Run: p.RemoveLeft}},
 	}
 }
 

@@ -25,8 +25,8 @@ func Feature(f *forecast.Forecaster) feature.Feature {
 		Events:      []events.Type{forecast.RateUnusual},
 		Routes:      func(a *rest.API) { routes(a, f) },
 		Loops: []feature.Loop{
-			{Name: "sample rates", AfterRestore: feature.Live, Leader: true, Every: time.Minute, Run: monitor.Sample},
-			{Name: "forecast renewals", AfterRestore: feature.Live, Leader: true, Every: 15 * time.Minute, Run: f.Track},
+			{Name: "sample rates", Prunes: true, AfterRestore: feature.Live, Leader: true, Every: time.Minute, Run: monitor.Sample},
+			{Name: "forecast renewals", Prunes: true, AfterRestore: feature.Live, Leader: true, Every: 15 * time.Minute, Run: f.Track},
 		},
 		Diagnose: f.Conditions,
 		Metrics:  []feature.Metrics{metrics(f)},

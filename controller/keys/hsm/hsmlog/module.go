@@ -89,7 +89,7 @@ func recordUses(a *state.Apply, c *clusterv1.RecordHSMUses) (*clusterv1.Empty, e
 
 // pruneExpired removes expired records after some were added.
 func pruneExpired(a *state.Apply, added int) (err error) {
-	expired := a.Now.Add(-keepFor).UnixMilli()
+	expired := a.SteadyNow().Add(-keepFor).UnixMilli()
 	if a.InForce(schemaPurposes) { // read only the oldest rows, because there may be one command per certificate
 		_, err = a.Exec(`DELETE FROM hsm_uses WHERE (idx, n) IN
 			(SELECT idx, n FROM (SELECT idx, n, time FROM hsm_uses ORDER BY idx, n LIMIT ?) WHERE time < ?)`, added+pruneMore, expired)

@@ -69,7 +69,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		},
 		Jobs: []jobs.Kind{s.mover.JobKind()},
 		Loops: []feature.Loop{
-			{Name: "archive old records", AfterRestore: feature.Live, Leader: true, Every: 30 * time.Minute, Run: s.maintain},
+			{Name: "archive old records", Prunes: true, AfterRestore: feature.Live, Leader: true, Every: 30 * time.Minute, Run: s.maintain},
 			{Name: "check the archive", AfterRestore: feature.Local, Every: 10 * time.Second, Sparing: true, Run: checker.Check},
 		},
 		Conditions: s.conditions,
@@ -81,7 +81,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		f.Loops = append(f.Loops,
 			feature.Loop{Name: "copy the archive to its bucket", AfterRestore: feature.Live, Leader: true, Every: time.Minute,
 				Run: copier.Copy},
-			feature.Loop{Name: "delete unlocked archive segments", AfterRestore: feature.Held, Leader: true, Every: time.Hour,
+			feature.Loop{Name: "delete unlocked archive segments", Prunes: true, AfterRestore: feature.Held, Leader: true, Every: time.Hour,
 				Run: copier.Purge})
 	}
 	return f

@@ -27,9 +27,9 @@ func Feature(env feature.Env, m Mover, k *keyspace.Keyspace) feature.Feature {
 	}
 	return feature.Feature{
 		Loops: []feature.Loop{
-			{Name: "move audit events to Cassandra", AfterRestore: feature.Held, Leader: true, Every: 10 * time.Second,
+			{Name: "move audit events to Cassandra", Prunes: true, AfterRestore: feature.Held, Leader: true, Every: 10 * time.Second,
 				Run: whileReady(m.Maintain)},
-			{Name: "delete old segments on Cassandra", AfterRestore: feature.Held, Leader: true, Every: 10 * time.Minute,
+			{Name: "delete old segments on Cassandra", Prunes: true, AfterRestore: feature.Held, Leader: true, Every: 10 * time.Minute,
 				Run: whileReady(func(ctx context.Context) error {
 					return store.Sweep(ctx, m.Archive, env.Quorum.Linearize)
 				})},

@@ -98,6 +98,11 @@ const Schema, SchemaNotices = 961, 9530
 func Module() state.Module {
 	return Silences.AddTo(state.Module{
 		Name: "alert",
+		Redate: []string{
+			state.Redate("alerts", "announce_ms"),
+			state.Redate("silences", "create_ms", "expire_ms"),
+			state.Redate("finding_digests", "until_ms"),
+		},
 		Migrations: []state.Migration{{Number: Schema, Opens: "alerts for health conditions and expiring certificates", SQL: `
 CREATE TABLE alerts (
 	name TEXT NOT NULL PRIMARY KEY,

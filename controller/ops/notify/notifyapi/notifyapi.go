@@ -96,7 +96,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 						return nil
 					}
 					now := env.Clock.Now()
-					return errors.Join(alert.DeleteExpiredSilences(ctx, env.Store, env.Log, now),
+					return errors.Join(alert.DeleteExpiredSilences(ctx, env.Store, env.Log, env.Store.SteadyTime(now)),
 						alert.RecordDigests(ctx, env.Store, env.Log, now))
 				}},
 		},

@@ -59,8 +59,8 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		Loops: []feature.Loop{
 			{Name: "start scheduled reports", AfterRestore: feature.Live, Leader: true, Every: 15 * time.Second, Run: r.StartDue},
 			// The first assessment runs after one minute, and the figures should include it.
-			{Name: "record daily figures", AfterRestore: feature.Local, Leader: true, Every: 80 * time.Second, Run: r.Measure},
-			{Name: "delete old report files", AfterRestore: feature.Local, Every: 5 * time.Minute, Run: r.Sweep},
+			{Name: "record daily figures", Prunes: true, AfterRestore: feature.Local, Leader: true, Every: 80 * time.Second, Run: r.Measure},
+			{Name: "delete old report files", Prunes: true, AfterRestore: feature.Local, Every: 5 * time.Minute, Run: r.Sweep},
 		},
 	}
 }

@@ -26,7 +26,7 @@ func (d Deps) conditions(ctx context.Context, members []consensus.MemberStatus, 
 
 // ownConditions returns what only this controller can see.
 func (d Deps) ownConditions(context.Context) ([]health.Condition, error) {
-	return d.Members.Health().StallConditions(d.Env.Controller), nil
+	return append(d.Members.Health().StallConditions(d.Env.Controller), d.Outages.Conditions()...), nil
 }
 
 // Observe returns every condition that the doctor would report, for alerts.

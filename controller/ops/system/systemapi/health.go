@@ -108,7 +108,13 @@ func (s *api) checks() []Check {
 			"`csm key kek list` shows what opens them; a new controller must be approved first: csm system approve"
 	}
 	checks = append(checks, c)
-	return append(checks, diskCheck(h), clockCheck(h), identityCheck(s.Identity(), s.Env.Clock.Now()))
+	checks = append(checks, diskCheck(h), clockCheck(h), identityCheck(s.Identity(), s.Env.Clock.Now()))
+
+	// If no controller signs, this one stays ready: clients still need revocation lists, and operators a way in to repair it.
+	if f := s.Outages.Misdirected(); f != nil {
+		checks = append(checks, Check{Name: "signing", Detail: "requests for certificates fail here: " + f.Message, Remedy: f.Remedy})
+	}
+	return checks
 }
 
 // identityCheck fails while agents and csm refuse this controller's certificate. No identity outlives the system CA.
@@ -120,7 +126,7 @@ func identityCheck(leaf *x509.Certificate, now time.Time) Check {
 		c.Remedy = "start all controllers, and they renew it within a minute; see docs/runbooks/ca-expired.md"
 	case now.Before(leaf.NotBefore):
 		c.Detail = "this controller's certificate is not valid before " + leaf.NotBefore.UTC().Format(time.RFC3339)
-		c.Remedy = "check the clock; see docs/runbooks/clock-wrong.md"
+		c.Remedy = "check the clocks; once they are right, it is renewed within a minute; see docs/runbooks/clock-wrong.md"
 	default:
 		c.OK = true
 	}
@@ -171,8 +177,7 @@ func clockCheck(h consensus.Health) Check {
 	case h.ClockWrong != nil:
 		c.OK, c.Detail, c.Remedy = false, h.ClockWrong.Message, h.ClockWrong.Remedy
 	case h.ClockAhead > consensus.MaxClockOffset:
-		c.Detail = "the clock of the state is " + cli.Span(h.ClockAhead) + " ahead: writes are dated with it until " +
-			"this clock has caught up"
+		c.Detail = "the clock of the state is " + cli.Span(h.ClockAhead) + " ahead; it steps back once the upgrade is finalized"
 	}
 	return c
 }

@@ -19,6 +19,8 @@ func (s *api) plans() {
 	fleetapi.FreezePlans(s.API, "System", s.freezeVersion)
 	s.Dangerous(rest.Danger{Effects: []string{
 		"any agent that is not suspended or revoked may renew its identity, however long ago it expired"}}, "giveGrace")
+	s.Dangerous(rest.Danger{Effects: []string{
+		"old records are archived or deleted, and idle users are disabled, by the time that the controllers have now"}}, "confirmClock")
 	s.Dangerous(rest.Danger{Grave: true, Describe: rest.Versioned(s.controllerKey), Effects: []string{
 		"it leaves the quorum, and the other controllers refuse it",
 		"it can only return as a new controller: empty data_dir, join token, approval",

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
@@ -52,6 +53,10 @@ func (s *api) systemRoutes() {
 	s.systemVerb("endGrace", "endGrace", "End a grace period now", func(ctx context.Context, w rest.Why) error {
 		return s.Grace.End(ctx, w.Reason, rest.Actor(ctx))
 	})
+	s.systemVerb("confirmClock", "confirmClock", "Confirm the controllers' time after a jump or a long stop, so that pruning goes on",
+		func(ctx context.Context, w rest.Why) error {
+			return state.ConfirmClock(ctx, s.Env.Store, s.Env.Log, rest.Actor(ctx), w.Reason)
+		})
 	rest.Handle(s.API, s.Watchable(rest.Filtered(huma.Operation{OperationID: "watchEvents", Method: http.MethodGet,
 		Path: "/v1/events", Tags: tags,
 		Summary: "Watch all changes (watch=true); without watch: get the current revision"})), "event:watch",

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/outage"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -26,6 +27,7 @@ type Deps struct {
 	Keyring *keyring.Keyring
 	Fleet   *fleet.Fleet
 	Grace   *grace.Grace
+	Outages *outage.Watch
 	// These supply the work in progress for the summaries of clusters.
 	Rollouts   *rollout.Rollouts
 	Rotations  *rotation.Rotations

@@ -24,7 +24,7 @@ func System(a *cli.App) *cobra.Command {
 	return cli.Group("system", "Controllers: join, remove, upgrade; drills, ledger, service level",
 		systemControllers(a), systemToken(a), systemApprove(a),
 		systemRemove(a), systemUnseal(a), fleetcli.FreezeCommand(a, "system", "freeze"),
-		fleetcli.FreezeCommand(a, "system", "unfreeze"), systemGrace(a), systemFinalize(a))
+		fleetcli.FreezeCommand(a, "system", "unfreeze"), systemGrace(a), systemConfirmClock(a), systemFinalize(a))
 }
 
 func systemControllers(a *cli.App) *cobra.Command {

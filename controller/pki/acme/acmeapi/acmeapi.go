@@ -65,7 +65,7 @@ func Feature(d endpoint.Deps, rulebooks *rules.Rulebooks, capKey CapKey) feature
 			server.Register(a)
 		},
 		Peers: func(r grpc.ServiceRegistrar) { clusterv1.RegisterAcmeServiceServer(r, server.Nonces) },
-		Loops: []feature.Loop{{Name: "prune ACME orders", AfterRestore: feature.Local, Leader: true, Every: 5 * time.Minute,
+		Loops: []feature.Loop{{Name: "prune ACME orders", Prunes: true, AfterRestore: feature.Local, Leader: true, Every: 5 * time.Minute,
 			Run: func(ctx context.Context) error {
 				return acme.Prune(ctx, env.Store, env.Log, env.Clock.Now())
 			}}},

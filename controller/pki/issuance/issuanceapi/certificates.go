@@ -194,6 +194,9 @@ func (s *api) oneCertificate(ctx context.Context, name string) (*rest.One[Certif
 		if s.outlivesIssuer(ctx, c) {
 			out.RenewTime = c.NotBefore
 		}
+		if now := s.Clock.Now(); now.Before(c.NotBefore) { // a wrong clock dated it
+			out.RenewTime = now.UTC().Truncate(time.Hour)
+		}
 		out.Policies, err = s.Rules.AppliedTo(ctx, c.Tenant, ledger.RevisionOf(c.Recorded))
 	}
 	return &rest.One[Certificate]{ETag: out.ETag, Body: out}, err

@@ -44,6 +44,7 @@ CREATE INDEX offered_keys_present ON offered_keys (tenant, expire_time) WHERE se
 // Module registers the table of offered keys and its commands.
 func Module() state.Module {
 	return state.Module{Name: "handout",
+		Redate:     []string{state.Redate("offered_keys", "create_time", "expire_time")},
 		Migrations: []state.Migration{{Number: Offers, SQL: schema, Opens: "private keys that a controller makes and hands out once"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Offers, offerKey)
@@ -172,6 +173,6 @@ func expireKeys(a *state.Apply, _ *clusterv1.ExpireKeys) (*clusterv1.Empty, erro
 			return nil, err
 		}
 	}
-	_, err = a.Exec(`DELETE FROM offered_keys WHERE sealed = x'' AND create_time < ?`, a.Now.Add(-rememberFor).UnixMilli())
+	_, err = a.Exec(`DELETE FROM offered_keys WHERE sealed = x'' AND create_time < ?`, a.SteadyNow().Add(-rememberFor).UnixMilli())
 	return &clusterv1.Empty{}, err
 }

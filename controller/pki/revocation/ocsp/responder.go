@@ -112,10 +112,10 @@ func (r *Responder) Answer(ctx context.Context, issuer string, request []byte) (
 func (r *Responder) respond(ctx context.Context, d *issuerState, answers []answer, nonce []byte) Response {
 	now := r.clock.Now().UTC().Truncate(time.Second)
 	reusable := len(answers) == 1 && answers[0].Issued
-	if reusable && (nonce == nil || !r.forced.AllowN(now, 1)) {
+	if reusable && (nonce == nil || !r.forced.AllowN(r.clock.Now(), 1)) {
 		return r.reuse(ctx, d, answers[0], now)
 	}
-	if !reusable && !r.forced.AllowN(now, 1) {
+	if !reusable && !r.forced.AllowN(r.clock.Now(), 1) {
 		return failed(tryLater)
 	}
 	s, err := r.signer(ctx, d, now)

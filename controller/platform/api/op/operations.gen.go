@@ -858,6 +858,11 @@ func RewrapVaults(body api.RewrapVaultsRequest) Request[api.VaultRewrap] {
 	return request[api.VaultRewrap]("POST", target{path: "system/vaults:rewrap"}, body, nil)
 }
 
+// ConfirmClock: Confirm the controllers' time after a jump or a long stop, so that pruning goes on.
+func ConfirmClock(body api.Why) Request[api.Status] {
+	return request[api.Status]("POST", target{path: "system:confirmClock"}, body, nil)
+}
+
 // EndGrace: End a grace period now.
 func EndGrace(body api.Why) Request[api.Status] {
 	return request[api.Status]("POST", target{path: "system:endGrace"}, body, nil)

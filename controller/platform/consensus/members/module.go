@@ -52,6 +52,7 @@ CREATE TABLE controller_join_tokens (
 func Module() state.Module {
 	return state.Module{
 		Name:       "consensus",
+		Redate:     []string{state.Redate("controller_join_tokens", "created_ms", "expires_ms")},
 		Migrations: []state.Migration{{Number: 100, SQL: schema}, {Number: 110, SQL: eraSchema}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, admitFirst)

@@ -22,6 +22,9 @@ func (r Record) Next(a Ability, now time.Time) Record {
 	if r.Ability == "" {
 		return Record{Ability: a, Since: now, Inherited: true}
 	}
+	if since := now.Add(-now.Sub(r.Since)); since.Round(0).Sub(r.Since.Round(0)).Abs() > time.Minute {
+		r.Since = since // the wall clock was set meanwhile
+	}
 	if r.before != nil && now.Sub(r.Since) > brief {
 		r.before = nil
 	}

@@ -31,7 +31,7 @@ func Feature(env feature.Env) feature.Feature {
 		},
 		Loops: []feature.Loop{
 			{Name: "run jobs", AfterRestore: feature.Local, Run: env.Jobs.Work},
-			{Name: "prune jobs", AfterRestore: feature.Local, Leader: true, Every: 10 * time.Minute, Run: env.Jobs.Sweep},
+			{Name: "prune jobs", Prunes: true, AfterRestore: feature.Local, Leader: true, Every: 10 * time.Minute, Run: env.Jobs.Sweep},
 		},
 		Metrics: []feature.Metrics{metrics(env.Jobs)},
 	}

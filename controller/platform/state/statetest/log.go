@@ -128,6 +128,13 @@ func (l *Log) UpgradeTo(t testing.TB, last int) {
 	}
 }
 
+// Jump sets the clock forward or back, as a wrong time server does. Clock.Advance lets time pass instead.
+func (l *Log) Jump(t testing.TB, by time.Duration) {
+	t.Helper()
+	l.Clock.Advance(by)
+	l.Must(t, &clusterv1.StepClock{})
+}
+
 // Events returns all audit events, oldest first.
 func (l *Log) Events(t testing.TB) []events.Event {
 	t.Helper()
@@ -218,6 +225,7 @@ func (l *Log) Propose(ctx context.Context, p state.Proposal) (state.Result, erro
 		return state.Result{}, err
 	}
 	e.Stamp = timestamppb.New(l.Clock.Now())
+	_, e.StepsClock = p.Command.(*clusterv1.StepClock)
 	data, err := proto.Marshal(e)
 	if err != nil {
 		return state.Result{}, err

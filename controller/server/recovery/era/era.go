@@ -12,7 +12,6 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -71,7 +70,7 @@ func (l *privateLog) Propose(ctx context.Context, p state.Proposal) (state.Resul
 	if err := l.store.Check(e); err != nil {
 		return state.Result{}, err
 	}
-	e.Stamp = timestamppb.New(now)
+	l.store.Stamp(e, time.Now())
 	data, err := proto.Marshal(e)
 	if err != nil {
 		return state.Result{}, err

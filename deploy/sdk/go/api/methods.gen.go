@@ -819,6 +819,11 @@ func (m Methods) RewrapVaults(ctx context.Context, body RewrapVaultsRequest, opt
 	return callJSON[VaultRewrap](ctx, m, "POST", "/v1/system/vaults:rewrap", body, opts)
 }
 
+// ConfirmClock: Confirm the controllers' time after a jump or a long stop, so that pruning goes on.
+func (m Methods) ConfirmClock(ctx context.Context, body Why, opts ...option.Option) (*Status, error) {
+	return callJSON[Status](ctx, m, "POST", "/v1/system:confirmClock", body, opts)
+}
+
 // EndGrace: End a grace period now.
 func (m Methods) EndGrace(ctx context.Context, body Why, opts ...option.Option) (*Status, error) {
 	return callJSON[Status](ctx, m, "POST", "/v1/system:endGrace", body, opts)

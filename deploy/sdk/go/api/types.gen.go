@@ -993,7 +993,8 @@ type ClusterChange struct {
 }
 
 type ClusterExpiries struct {
-	Expiries []ClusterExpiry `json:"expiries"` // the first to expire comes first
+	Expiries      []ClusterExpiry `json:"expiries"`               // the first to expire comes first
+	NextPageToken string          `json:"nextPageToken,omitzero"` // set if more follow
 }
 
 type ClusterExpiry struct {
