@@ -142,7 +142,7 @@ func Generate(seed uint64) Schedule {
 func sharedJump(r *rand.Rand, controllers int) Fault {
 	const day = 24 * time.Hour
 	f := Fault{Kind: SharedJump, For: most - time.Duration(r.IntN(3))*time.Second, WithAgents: r.IntN(2) == 0,
-		By: []time.Duration{time.Hour, time.Hour, day, 400 * day, -time.Hour, -day, -400 * day}[r.IntN(7)]}
+		By: []time.Duration{100 * day, time.Hour, day, 400 * day, -time.Hour, -day, -400 * day}[r.IntN(7)]}
 	f.At = time.Duration(r.Int64N(int64(length - f.For))).Round(10 * time.Millisecond)
 
 	var names []string

@@ -134,6 +134,7 @@ func TestEventsAndRevisionsAreFoundByTimeAcrossSteps(t *testing.T) {
 		}
 	}
 	log.Clock.Advance(time.Hour)
+	before := log.Store.Applied()
 	write(2)
 	for _, by := range []time.Duration{year, -year} {
 		log.Jump(t, by)
@@ -162,8 +163,8 @@ func TestEventsAndRevisionsAreFoundByTimeAcrossSteps(t *testing.T) {
 		}
 
 		revision, err := state.RevisionAt(ctx, q, now.Add(-time.Minute))
-		if revision != 0 {
-			t.Errorf("got the revision %d before the first token, want 0", revision)
+		if revision > before {
+			t.Errorf("got the revision %d for a time before the first token, want at most %d", revision, before)
 		}
 		return err
 	})

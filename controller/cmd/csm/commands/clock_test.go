@@ -59,7 +59,7 @@ func TestPruningGoesOnOnceTheClockIsConfirmed(t *testing.T) {
 	u.w.RunLoop("prune sessions and unused users")
 
 	u.prints(0, "user list", "disabled")
-	u.prints(0, "audit search --filter type=clock.confirm", "bob")
+	u.prints(0, "audit search --filter action=clock.confirm", "bob")
 }
 
 func TestWhatWasSignedInTheFutureIsValidAfterTheCorrection(t *testing.T) {

@@ -13,7 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/inventoryapi"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
 func TestThePagesOfAClustersExpiriesAddUpToTheList(t *testing.T) {
@@ -61,7 +60,7 @@ func TestTheCalendarCountsWhatTheInventoryLists(t *testing.T) {
 		u.prints(0, issueTill+name+".pem")
 	}
 	u.prints(0, "certificate revoke ~/revoked.pem --yes")
-	u.prints(0, "certificate import "+u.file("foreign.pem", string(certificate.EncodeDER(u.w.ForeignCA()))))
+	u.prints(0, "certificate import "+u.file("foreign.pem", string(u.w.ForeignCA())))
 
 	want, all := map[string]inventory.Counts{}, inventory.Counts{}
 	u.must(inventory.Each(t.Context(), u.w.Log.Store, inventory.Query{Tenant: "default", Now: u.w.Log.Clock.Now()}, func(i inventory.Item) error {
