@@ -48,7 +48,7 @@ func applyStartSession(a *state.Apply, c *clusterv1.StartSession) (*clusterv1.Em
 	}
 	a.Touch(state.Created, SessionPrefix+c.Id)
 	record(a, loginSucceeded, u, "method", c.Method, "mfa", strconv.FormatBool(mfa), "factor", factor, "session", c.Id)
-	return &clusterv1.Empty{}, updateUser(a, u.ID, unlocked+`login_time = ?, active_time = max(active_time, ?),`, now, now)
+	return &clusterv1.Empty{}, updateUser(a, u.ID, unlocked+`login_time = ?, active_time = ?,`, now, max(now, u.activeTime.UnixMilli()))
 }
 
 func loginOutdated() error {

@@ -104,7 +104,7 @@ var ownWords = map[string]string{
 	"csm rotation plan":      "--key-lost",
 	"csm rotation start":     "--key-lost",
 	"csm rotation":           "retire set-aside",
-	"csm system": `controllers drill finalize-upgrade freeze grace join-command ledger plan-upgrade remove
+	"csm system": `confirm-clock controllers drill finalize-upgrade freeze grace join-command ledger plan-upgrade remove
 		service-level unfreeze unseal`,
 	"csm system drill":              "report schedule",
 	"csm system drill run":          "--for rotation",
