@@ -31,6 +31,7 @@ type Store interface {
 	Now() time.Time
 	TrimJournal(ctx context.Context, through uint64) error
 	InForce(schema int) bool
+	MayPrune() bool
 }
 
 // Options configures the backups of one controller.
