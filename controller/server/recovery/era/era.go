@@ -63,7 +63,8 @@ func (l *privateLog) Propose(ctx context.Context, p state.Proposal) (state.Resul
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
-	if last := l.store.Now(); last.After(now) {
+	stepsBack := l.store.Now().After(now) && l.store.NeedsStep(now) // a wrong clock has dated the state
+	if last := l.store.Now(); last.After(now) && !stepsBack {
 		now = last
 	}
 	if state.OnlyTries(ctx) {
