@@ -113,6 +113,19 @@ func TestOneMoreEndRewritesOnlyTheLastPartOfTheRecord(t *testing.T) {
 	}
 }
 
+func TestScriptsStillFindTheNewestBackupByNameOrDate(t *testing.T) {
+	r := startRecording(t, 0)
+	r.end(1)
+
+	record, err := os.Stat(r.files()[0])
+	r.must(err)
+	newest, err := os.Stat(r.first.Location)
+	r.must(err)
+	if record.Name() > newest.Name() || !record.ModTime().Before(newest.ModTime()) {
+		t.Errorf("%s of %s follows %s of %s", record.Name(), record.ModTime(), newest.Name(), newest.ModTime())
+	}
+}
+
 func TestTheRecordSaysUntilWhenNothingElseHasEnded(t *testing.T) {
 	r := startRecording(t, 0)
 	r.end(1)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"os"
 	"slices"
@@ -234,6 +235,7 @@ func (b *Backups) extendRecord(ctx context.Context, t Target, spans []span, hori
 		if err != nil {
 			return span{}, err
 		}
+		maps.DeleteFunc(b.recorder.spans, func(_ string, s span) bool { return s.After == after }) // a write may keep the stamp
 		if err := t.dest.putRecord(ctx, p.fileName(b.SystemID), content); err != nil || !p.IsFull {
 			return p.span, err
 		}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
@@ -51,10 +52,19 @@ func (d folder) recordFiles(context.Context) (files []recordFile, _ error) {
 	return files, err
 }
 
-func (d folder) putRecord(_ context.Context, name string, content []byte) error {
-	if err := atomicfile.Replace(filepath.Join(d.path, name), content, 0o600); err != nil {
+// putRecord dates the file before the newest backup, because scripts take the folder's newest file for that backup. The date still
+// advances for a day, so that tools which copy changed files see each write.
+func (d folder) putRecord(ctx context.Context, name string, content []byte) error {
+	date := time.Now().Add(-24 * time.Hour)
+	if backups, _ := d.files(ctx); len(backups) > 0 && !backups[len(backups)-1].modified.After(date) { // Replace reports the folder
+		date = backups[len(backups)-1].modified.Add(-time.Second)
+	}
+
+	path := filepath.Join(d.path, name)
+	if err := atomicfile.Replace(path, content, 0o600); err != nil {
 		return cannotWrite(d.path, err)
 	}
+	_ = os.Chtimes(path, time.Time{}, date) // some mounts refuse it, and the record is written
 	return nil
 }
 
