@@ -10,7 +10,7 @@ export function RestoreReview() {
   if (error) return <ProblemNotice error={error} onRetry={refetch} />
   if (!report || report.state === 'none' || report.state === 'resumed') return null
   const unfinished = report.unfinished?.map((finding) => ({ ...finding, message: `Unfinished ${finding.message}` }))
-  const findings = [...(report.differences ?? []), ...(unfinished ?? [])]
+  const findings = [...(report.endedAccess ?? []), ...(report.differences ?? []), ...(unfinished ?? [])]
   return (
     <Section
       title={`Restored from ${report.source}`}
