@@ -9,8 +9,8 @@ import (
 	"net/http/httptest"
 	"path"
 	"slices"
-	"sync/atomic"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 )
