@@ -104,7 +104,7 @@ var ownWords = map[string]string{
 	"csm rotation plan":      "--key-lost",
 	"csm rotation start":     "--key-lost",
 	"csm rotation":           "retire set-aside",
-	"csm system": `controllers drill finalize-upgrade freeze grace join-command ledger plan-upgrade remove
+	"csm system": `confirm-clock controllers drill finalize-upgrade freeze grace join-command ledger plan-upgrade remove
 		service-level unfreeze unseal`,
 	"csm system drill":              "report schedule",
 	"csm system drill run":          "--for rotation",
@@ -120,7 +120,7 @@ var ownWords = map[string]string{
 	"csm-controller":                "admin bootstrap config dev help init join manual offline ready recover reset-identity unseal version",
 	"csm-controller admin":          "add",
 	"csm-controller backup":         "restore restore-archive",
-	"csm-controller backup restore": "--new-system-key",
+	"csm-controller backup restore": "--new-system-key --undo-ended-access",
 	"csm-controller config":         "check",
 	"csm-controller dev":            "--all-interfaces",
 	"csm-controller offline":        "issue",
