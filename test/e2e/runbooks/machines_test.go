@@ -3,6 +3,7 @@
 package runbooks
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,6 +17,15 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/clock"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
+
+// makeVolume makes a folder a mount of its own. If the test runs in a container, only that can take a host key.
+func makeVolume(t *testing.T, dir string) {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(dir, 0o700), unix.Mount(dir, dir, "", unix.MS_BIND, "")); err != nil {
+		t.Fatalf("make %s a volume: %v", dir, err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
+}
 
 // mount puts a disk of so many megabytes at a folder.
 func mount(t *testing.T, dir string, megabytes int) {

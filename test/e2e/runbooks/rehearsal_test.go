@@ -80,6 +80,7 @@ func begin(t *testing.T) operator {
 	t.Helper()
 	bin, dir := programs.Dir(t), t.TempDir()
 	mount(t, filepath.Join(dir, "csm2", "data"), smallDisk)
+	makeVolume(t, filepath.Join(dir, "csm2", "data-seal"))
 	o := operator{t, found(t,
 		controllers.Options{Dir: dir, Bin: bin, Extra: "backup: {to: \"file://" + filepath.Join(dir, "backups") + "\", keep: 3}\n"}),
 		bin, nil, t}
