@@ -55,7 +55,10 @@ func withNames(apps, names []string) []string {
 	return apps
 }
 
-// areDue reports whether the files can be made, and the run leaves time to use them. Otherwise they wait for its end, when no node restarts.
+// servesWhileRestarting is the size from which a ring can create a login while one node is down.
+const servesWhileRestarting = 3
+
+// areDue reports whether the files can be made now. On a small ring that does not pause, they wait for the end of the run.
 func (f *appFiles) areDue(m api.Migration) bool {
 	if f.hasTried || len(f.pending) == 0 {
 		return false
@@ -68,7 +71,7 @@ func (f *appFiles) areDue(m api.Migration) bool {
 	}
 
 	awaitsClient := slices.ContainsFunc(m.Awaits, func(r api.Reason) bool { return r.Except != "" })
-	return m.QuietSeconds > 0 || awaitsClient
+	return m.QuietSeconds > 0 || awaitsClient || len(m.Nodes) >= servesWhileRestarting
 }
 
 // bundleID leaves APP-CLUSTER to `csm bundle create`.
