@@ -14,7 +14,7 @@ import (
 // routine commands are heartbeats and housekeeping. They leave no event.
 var routine = []proto.Message{
 	&v1.AgentConnected{}, &v1.AgentReported{}, &v1.AgentDisconnected{}, &v1.UpsertFound{}, &v1.AskHealth{}, &v1.AskProofs{},
-	&v1.SawIdentities{}, &v1.AddTicketKey{}, &v1.MarkDrill{}, &v1.StepClock{},
+	&v1.SawIdentities{}, &v1.AddTicketKey{}, &v1.MarkDrill{},
 }
 
 type commandType struct {
@@ -37,7 +37,6 @@ var commandTypes = []commandType{
 	security(&v1.AddPerson{}, "person.add", medium, "A person got a client certificate with a role."),
 	security(&v1.RevokeAdmin{}, "person.revoke", medium, "The client certificates of a person were revoked."),
 	plain(&v1.RenewPerson{}, "person.renew", info, "A person renewed their client certificate."),
-	security(&v1.ConfirmClock{}, "clock.confirm", low, "The time was confirmed after a jump or a long stop, so pruning goes on."),
 	security(&v1.SetGrace{}, "renewal-grace.set", medium, "Agents with long-expired identities may renew, or no longer may."),
 
 	plain(&v1.CreateCluster{}, "cluster.create", info, "A cluster was created."),
@@ -176,7 +175,7 @@ var tracked = []state.TrackedTable{
 
 // Types returns the types of the events that this package describes or records.
 func Types() []events.Type {
-	all := []events.Type{vaultUse, keyAdded, forkFound, clockJumped, Exported, events.Overflow, state.MissingRow}
+	all := []events.Type{vaultUse, keyAdded, forkFound, clockJumped, state.ClockConfirmed, Exported, events.Overflow, state.MissingRow}
 	for _, c := range commandTypes {
 		if c.Doc != "" { // the others share the type before them
 			all = append(all, c.Type)

@@ -108,7 +108,7 @@ func Generate(seed uint64) Schedule {
 	}
 	kinds := []Kind{Cut, Cut, Cut, Slow, Kill, Kill, Pause, SlowDisk, HungDisk, FullDisk}
 	if seed%3 == 0 {
-		kinds = append(kinds, ClockJump, ClockJump, ClockJump)
+		kinds = append(kinds, slices.Repeat([]Kind{ClockJump}, 6)...) // many clash with the shared jump
 		s.Faults = append(s.Faults, sharedJump(r, s.Controllers))
 	}
 	for range 4 + r.IntN(5) {

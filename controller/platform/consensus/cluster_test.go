@@ -375,7 +375,10 @@ func TestWritesGoOnAfterAClockThatWasAheadIsSetBack(t *testing.T) {
 	c.by.Store(0)
 	b.mustWrite("set-back")
 	s, err := b.node.Status(context.Background())
-	if err != nil || !strings.Contains(strings.Join(s.Problems, "\n"), "ahead of the clock") {
-		t.Fatalf("%q %v", s.Problems, err)
+	if err != nil || len(s.Problems) > 0 || len(s.Conditions) != 1 || !s.Conditions[0].Is(clockGap) {
+		t.Fatalf("got the problems %q, the conditions %v and the error %v, want only the gap", s.Problems, s.Conditions, err)
+	}
+	if ahead := time.Until(b.store.Now()); ahead > time.Minute {
+		t.Errorf("the state clock is still %s ahead", ahead)
 	}
 }

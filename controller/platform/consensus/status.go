@@ -32,7 +32,7 @@ type Status struct {
 	Members []MemberStatus
 	// Problems describes each problem and its remedy.
 	Problems []string
-	// Conditions are the same problems with their types and resources.
+	// Conditions are the same problems with their types and resources, and a gap of the clock.
 	Conditions []health.Condition
 }
 
@@ -161,7 +161,9 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 	s.Writes = n.judgeWrites(s)
 	s.Conditions = n.problems(ctx, s)
 	for _, c := range s.Conditions {
-		s.Problems = append(s.Problems, strings.TrimSuffix(c.Message+": "+c.Remedy, ": "))
+		if !c.Is(clockGap) { // the system works, and the wait ends by itself
+			s.Problems = append(s.Problems, strings.TrimSuffix(c.Message+": "+c.Remedy, ": "))
+		}
 	}
 	return s, nil
 }

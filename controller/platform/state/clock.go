@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -18,10 +19,11 @@ const (
 	// maxUnseen is how far the state clock may advance beyond what the leader's monotonic clock has counted.
 	// Certificates are backdated by as much, so those of a smaller jump are valid after its correction.
 	maxUnseen = 10 * time.Minute
-
-	// ClockName is the state clock in audit events.
-	ClockName = "system/clock"
 )
+
+// ClockConfirmed is the audit event of ConfirmClock.
+var ClockConfirmed = events.Type{Name: "clock.confirm", Severity: events.Low, Security: true,
+	Doc: "The time was confirmed after a jump or a long stop, so pruning goes on."}
 
 var clockSteps = Migration{Number: 10250, Opens: "recovery from a clock that was wrong", SQL: `
 CREATE TABLE clock_steps (
@@ -217,8 +219,7 @@ func ConfirmClock(ctx context.Context, s *Store, log Log, actor, reason string) 
 	if reason == "" {
 		return fault.NoReason()
 	}
-	_, err := log.Propose(ctx, Proposal{Command: &clusterv1.ConfirmClock{Step: s.Gap().Revision}, Actor: actor, Reason: reason,
-		Resource: ClockName})
+	_, err := log.Propose(ctx, Proposal{Command: &clusterv1.ConfirmClock{Step: s.Gap().Revision}, Actor: actor, Reason: reason})
 	return err
 }
 
@@ -239,6 +240,7 @@ func confirmClock(a *Apply, c *clusterv1.ConfirmClock) (*clusterv1.Empty, error)
 		return nil, err
 	}
 
+	a.Record(ClockConfirmed.On("system").With("before", a.head.gap.Before.Format(time.RFC3339)))
 	a.head.gap = Gap{}
 	return &clusterv1.Empty{}, nil
 }

@@ -174,7 +174,8 @@ func (s *Store) register() error {
 	HandleSince(&s.registry, AuditEvents, convertAuditRows)
 	HandleSince(&s.registry, Release13, confirmClock)
 	HandleSince(&s.registry, Release13, func(*Apply, *clusterv1.StepClock) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, nil })
-	s.registry.Routine(&clusterv1.Marker{})
+	s.registry.Audit(&clusterv1.ConfirmClock{}, ClockConfirmed)
+	s.registry.Routine(&clusterv1.Marker{}, &clusterv1.StepClock{})
 	// Marker and TermStart do nothing by default, but a module may register its own handlers for them.
 	if s.registry.handlers[Kind(&clusterv1.Marker{})] == nil {
 		Handle(&s.registry, func(*Apply, *clusterv1.Marker) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, nil })

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/outage"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -67,10 +69,14 @@ func TestWhatWasSignedInTheFutureIsValidAfterTheCorrection(t *testing.T) {
 	u := newUser(t)
 	u.prints(0, issueTill+"stolen.pem")
 	readList := func() *x509.RevocationList {
-		block, _ := pem.Decode([]byte(u.prints(0, "ca crl internal/eu-1 --pem")))
-		list, err := x509.ParseRevocationList(block.Bytes)
-		u.must(err)
-		return list
+		for block, rest := pem.Decode([]byte(u.prints(0, "ca crl internal/eu-1 --pem"))); block != nil; block, rest = pem.Decode(rest) {
+			list, err := x509.ParseRevocationList(block.Bytes)
+			if u.must(err); len(list.RevokedCertificateEntries) > 0 {
+				return list
+			}
+		}
+		t.Fatal("no list holds the revoked certificate")
+		return nil
 	}
 
 	u.jumpClock(24 * time.Hour)
@@ -95,6 +101,21 @@ func TestWhatWasSignedInTheFutureIsValidAfterTheCorrection(t *testing.T) {
 	_, err = u.w.Authorities.CreateIssuer(t.Context(), internalCA, "eu", "ada")
 	u.must(err)
 	u.prints(0, issueTill+"last.pem -o json", "issuers/eu-3")
+}
+
+func TestAStateClockThatIsStuckAheadStopsNoIssuingDuringAnUpgrade(t *testing.T) {
+	t.Parallel()
+	u := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
+	u.w.Log.UpgradeTo(t, state.Release12)
+	u.w.Log.Clock.Advance(time.Hour)
+	u.prints(0, issueTill+"ahead.pem")
+
+	u.w.Log.Clock.Advance(-time.Hour)
+	u.prints(0, issueTill+"after.pem")
+
+	if !u.w.Log.Store.IsStuckAhead(u.w.Log.Clock.Now()) {
+		t.Error("the state clock has gone back before the upgrade was finalized")
+	}
 }
 
 // watchSigning runs the checks of a short outage, and calls between before each.

@@ -214,7 +214,7 @@ func (l *Log) Propose(ctx context.Context, p state.Proposal) (state.Result, erro
 		l.rude = l.rude[1:]
 		return state.Result{}, err
 	}
-	e, err := state.NewEnvelope(p, l.Clock.Now())
+	e, err := state.NewEnvelope(p, slices.MaxFunc([]time.Time{l.Clock.Now(), l.Store.Now()}, time.Time.Compare)) // as a leader does
 	if err != nil {
 		return state.Result{}, err
 	}
