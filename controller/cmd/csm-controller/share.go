@@ -42,7 +42,9 @@ func (r *initRequest) chooseShare(cmd *cobra.Command) (err error) {
 		r.Share, r.IsShareReceived = keyring.NewSecret(line), how == shareReceived
 		return err
 	}
-	if r.RecoveryOut != "" || !isAttended(g) || !cli.Terminal(g.In) {
+
+	canAsk := isAttended(g) && cli.Terminal(g.In)
+	if r.RecoveryOut != "" || !canAsk {
 		return nil
 	}
 

@@ -48,14 +48,22 @@ func (k Key) files() (paths []string) {
 // lies beside the data folder.
 func (k Key) LastingFolder() (_ string, ok bool) {
 	for _, folder := range k.Folders() {
-		if folder == Folder && folder != k.besideData() && !exists(folder) {
-			continue
-		}
-		if owner.Check(folder) == nil && k.Lasts(folder) && makeWritable(folder) == nil {
+		if k.mayUse(folder) && makeWritable(folder) == nil {
 			return folder, true
 		}
 	}
 	return "", false
+}
+
+func (k Key) mayUse(folder string) bool {
+	isShared := folder == Folder && folder != k.besideData()
+	if isShared && !exists(folder) {
+		return false
+	}
+	if owner.Check(folder) != nil { // what root writes there, the folder's owner could not read
+		return false
+	}
+	return k.Lasts(folder)
 }
 
 func makeWritable(folder string) error {
