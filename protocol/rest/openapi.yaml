@@ -15225,6 +15225,9 @@ components:
     RecoveryShare:
       additionalProperties: false
       properties:
+        replaced:
+          description: another share is in force; this one opens only earlier backups
+          type: boolean
         share:
           description: one line; absent with validateOnly
           type: string

@@ -50,6 +50,8 @@ type span struct {
 	Through uint64 `json:"through"`
 	// TimeMs is a time at which no later entry existed.
 	TimeMs int64 `json:"time"`
+	// BlindBefore is the first index after a restore that lacked the record, or 0. The writer does not know all that ended before it.
+	BlindBefore uint64 `json:"blindBefore,omitempty"`
 	// IsFull means that the next entry begins a new file.
 	IsFull bool `json:"full,omitempty"`
 }
@@ -67,6 +69,16 @@ func furthest(spans []span, from uint64) (last span, isFound bool) {
 		}
 	}
 	return last, isFound
+}
+
+// reach is furthest, but follows a blind span only if the others have no gap from the index to their end.
+func reach(spans []span, from uint64) (last span, isFound bool) {
+	sighted := slices.DeleteFunc(slices.Clone(spans), func(s span) bool { return s.BlindBefore > from })
+	last, isFound = furthest(sighted, from)
+	if !isFound || slices.ContainsFunc(sighted, func(s span) bool { return s.Through > last.Through }) {
+		return last, isFound
+	}
+	return furthest(spans, from)
 }
 
 // part is the content of one file.
@@ -203,7 +215,7 @@ func ReadRecord(ctx context.Context, places []Place, keys DataKeys, system strin
 	for _, at := range slices.Sorted(maps.Keys(byIndex)) {
 		r.Entries = append(r.Entries, byIndex[at]...)
 	}
-	if last, isFound := furthest(spans, index); isFound {
+	if last, isFound := reach(spans, index); isFound {
 		r.Through, r.Time = last.Through, state.Time(last.TimeMs)
 	}
 	return r

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -264,8 +265,14 @@ func resumeAt(spans []span, era, journalStart, horizon uint64) (after uint64, la
 }
 
 func readPart(ctx context.Context, q state.Querier, era, after uint64, at time.Time) (part, error) {
+	lacking, err := ended.LackingRestore(ctx, q)
+	if err != nil {
+		return part{}, err
+	}
+
 	entries, through, err := state.ReadJournal(ctx, q, after, fullPart)
-	p := part{span: span{Era: era, After: after, Through: through, TimeMs: at.UnixMilli(), IsFull: len(entries) > fullPart}}
+	p := part{span: span{Era: era, After: after, Through: through, TimeMs: at.UnixMilli(), BlindBefore: lacking.Index,
+		IsFull: len(entries) > fullPart}}
 	for _, e := range entries {
 		p.Entries = append(p.Entries, partEntry{e.Index, e.Body})
 	}

@@ -37,13 +37,28 @@ func TestTheKeysThatProtectAllOthersAreReplaced(t *testing.T) {
 	u.prints(0, "certificate issue --ca root --csr "+u.requestFile("app.example"), "BEGIN CERTIFICATE")
 }
 
-func TestAShareWaitsUntilItsReceiptIsProved(t *testing.T) {
-	t.Parallel()
+func withWaitingShare(t *testing.T) (user, keyring.Secret) {
 	u := newUser(t)
 	public, share, err := keyring.NewRecovery()
 	u.must(err)
 	u.must(u.w.Keyring.ReplaceRecovery(t.Context(), public, "test", ""))
 	u.must(u.w.Keyring.StoreShare(t.Context(), share, "test"))
+	return u, share
+}
+
+func TestAShareThatWasReplacedWhileItWaitedCanStillBeReceived(t *testing.T) {
+	t.Parallel()
+	u, _ := withWaitingShare(t)
+	u.confirms("key recovery replace --out ~/new.key --reason left")
+
+	u.prints(0, "key recovery download --out ~/old.key --yes", "the previous recovery share")
+	u.prints(3, "key recovery check ~/old.key", "have deleted their copy")
+	u.prints(4, "key recovery download --out ~/again.key --yes")
+}
+
+func TestAShareWaitsUntilItsReceiptIsProved(t *testing.T) {
+	t.Parallel()
+	u, share := withWaitingShare(t)
 
 	u.prints(0, "key recovery download --out ~/saved.key --yes", "saved.key")
 	u.prints(2, "key recovery download --out ~/saved.key --yes", "cannot write")

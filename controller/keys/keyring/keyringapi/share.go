@@ -26,7 +26,8 @@ var (
 
 // RecoveryShare is the secret that opens every backup.
 type RecoveryShare struct {
-	Share string `json:"share,omitempty" doc:"one line; absent with validateOnly"`
+	Share    string `json:"share,omitempty" doc:"one line; absent with validateOnly"`
+	Replaced bool   `json:"replaced,omitempty" doc:"another share is in force; this one opens only earlier backups"`
 }
 
 func (s *api) registerShare() {
@@ -67,10 +68,15 @@ func (s *api) downloadShare(ctx context.Context, validateOnly bool) (*rest.Body[
 	if validateOnly {
 		return &rest.Body[RecoveryShare]{}, nil
 	}
+	since, err := s.Keyring.UnreceivedSince(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	if err := s.Env.Events.RecordNow(ctx, eventDownload.On(keyring.RecoveryName)); err != nil {
 		return nil, err
 	}
-	return &rest.Body[RecoveryShare]{Body: RecoveryShare{Share: string(share.Reveal())}}, nil
+	return &rest.Body[RecoveryShare]{Body: RecoveryShare{Share: string(share.Reveal()), Replaced: since.IsZero()}}, nil
 }
 
 func (d Deps) shareConditions(ctx context.Context) ([]health.Condition, error) {

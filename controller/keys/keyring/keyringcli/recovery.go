@@ -42,26 +42,37 @@ func recoveryDownload(a *cli.App) *cobra.Command {
 		if err := atomicfile.Create(out, []byte(answer.Share+"\n"), 0o600); err != nil {
 			return fault.Wrap(err, fault.Invalid, "recovery-file", "cannot write %s", out).Do("choose another place with --out")
 		}
-		return s.Print(ui.View{Object: map[string]any{"file": out}, Text: "the recovery share is in " + out + "\n",
+		what := "the recovery share"
+		if answer.Replaced {
+			what = "the previous recovery share, which opens only earlier backups,"
+		}
+		return s.Print(ui.View{Object: map[string]any{"file": out, "replaced": answer.Replaced}, Text: what + " is in " + out + "\n",
 			Note: "next: lock it up away from the controllers, and run `csm key recovery check FILE` on that copy"})
 	})
 }
 
-// confirmReceipt lets the controllers delete their copy. A caller who may only read can still check a share.
-func confirmReceipt(s *cli.Session, share *pair.Pair) (note string, err error) {
+const copyDeleted = "the controllers have deleted their copy: keep yours safe, away from them"
+
+func sendReceipt(s *cli.Session, share *pair.Pair) error {
 	receipt, err := share.Receipt()
 	if err != nil {
-		return "", err
+		return err
 	}
 
 	_, _, err = cli.Send(s, op.ConfirmRecoveryKey(api.ConfirmRecoveryKeyRequest{Receipt: receipt, Reason: s.Reason}))
+	return err
+}
+
+// confirmReceipt lets the controllers delete their copy. A caller who may only read can still check a share.
+func confirmReceipt(s *cli.Session, share *pair.Pair) (note string, err error) {
+	err = sendReceipt(s, share)
 	switch {
 	case fault.Is(err, fault.Refused):
 		return "the controllers keep their copy: " + fault.From(err).Message, nil
 	case err != nil, s.DryRun:
 		return "", err
 	}
-	return "the controllers have deleted their copy: keep yours safe, away from them", nil
+	return copyDeleted, nil
 }
 
 func recoveryCheck(a *cli.App) *cobra.Command {
@@ -94,6 +105,10 @@ func recoveryCheck(a *cli.App) *cobra.Command {
 				}
 			}
 			return s.Print(view)
+		}
+
+		if sendReceipt(s, p) == nil && !s.DryRun { // it was replaced while it waited
+			s.Say(copyDeleted)
 		}
 		return fault.New(fault.Refused, "wrong-recovery-share", "this share does not open the system as it is now").
 			Do("look for the newest share; this one, %.16s, opens the backups that name it in `csm backup list`",

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -86,6 +87,23 @@ func ReadReport(ctx context.Context, q state.Querier, era uint64) (r Report, err
 	_, err = state.Found(q.QueryRowContext(ctx, `SELECT report FROM restore_reports WHERE idx >= ? ORDER BY idx LIMIT 1`, int64(era)).
 		Scan(state.JSON(&r)))
 	return r, err
+}
+
+// LackingRestore returns the newest restore if a part of its record was missing. Otherwise the status is zero.
+func LackingRestore(ctx context.Context, q state.Querier) (none restored.Status, _ error) {
+	if isKept, err := state.InForce(ctx, q, Reports.Number); !isKept {
+		return none, err
+	}
+	status, err := restored.Read(ctx, q)
+	if err != nil || status.Index == 0 {
+		return none, err
+	}
+
+	r, err := ReadReport(ctx, q, status.Index)
+	if err != nil || r.Through > 0 && !r.HasGap {
+		return none, err
+	}
+	return status, nil
 }
 
 // Repeater applies a record to the private copy of a state. A running controller lacks its command, so no request can reach it.

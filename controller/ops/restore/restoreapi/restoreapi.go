@@ -80,7 +80,7 @@ func (s api) describe(ctx context.Context, _ *rest.Call, p *plan.Plan) error {
 	if len(r.Waiting) > 0 {
 		p.Add("this work starts again: %s", strings.Join(r.Waiting, "; "))
 	}
-	p.Add("revocations and removals from after the backup stay undone until you repeat them; `csm backup review` says how")
+	p.Add("changes that the restore has not repeated stay undone until you do; `csm backup review` lists them")
 	p.Version = r.Version
 	return err
 }

@@ -3261,7 +3261,8 @@ type RecoveryCodes struct {
 }
 
 type RecoveryShare struct {
-	Share string `json:"share,omitzero"` // one line; absent with validateOnly
+	Replaced bool   `json:"replaced,omitzero"` // another share is in force; this one opens only earlier backups
+	Share    string `json:"share,omitzero"`    // one line; absent with validateOnly
 }
 
 type RedeemLoginLinkRequest struct {
