@@ -306,7 +306,7 @@ NODE_MODULES = controller/web/node_modules/.package-lock.json
 $(NODE_MODULES): controller/web/package-lock.json
 	cd controller/web && npm ci --ignore-scripts --no-audit --no-fund
 
-web: $(NODE_MODULES) ## build the web interface into controller/web/dist, which is committed (Node 20.19 or newer)
+web: $(NODE_MODULES) ## build the web interface into controller/web/dist, which is committed (Node 26)
 	cd controller/web && npm run build
 
 web-check: $(NODE_MODULES) ## types, linter and unit tests of the web interface, and whether its built files are current

@@ -10,7 +10,7 @@ services:
       context: .
       dockerfile: deploy/images/Containerfile.source
       args:
-        GO_IMAGE: ${GO_IMAGE:-docker.io/library/golang:1.26}
+        GO_IMAGE: ${GO_IMAGE:-docker.io/library/golang:1.27}
         CASSANDRA_IMAGE: ${CASSANDRA_IMAGE:-docker.io/library/cassandra:5.0}
     entrypoint: [csm-trial]
     user: "999:999"

@@ -10,7 +10,7 @@ if ! git cat-file -e "$since^{commit}" 2>/dev/null; then
   exit 1
 fi
 
-tool=$(test/tool.sh github.com/golangci/golangci-lint/v2/cmd/golangci-lint 2.12.2)
+tool=$(test/tool.sh github.com/golangci/golangci-lint/v2/cmd/golangci-lint 2.16.0)
 changed=$({ git diff --name-only "$since" -- '*.go' && git ls-files --others --exclude-standard '*.go'; } |
   sed "s#^#$root/#; s#/[^/]*\$##" | sort -u)
 

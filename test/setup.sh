@@ -3,7 +3,7 @@
 # Go itself must be there already, because Debian's own is too old: the message says where to start.
 set -euo pipefail
 
-need_go="1.26"
+need_go="1.27"
 missing=()
 
 say() { printf '%s\n' "$*" >&2; }
@@ -84,7 +84,7 @@ e2e)
   need chromium chromium
   need promtool prometheus
   compgen -G '/usr/lib/*/rsyslog/lmnsd_gtls.so' >/dev/null || missing+=(rsyslog rsyslog-gnutls)
-  python3 -c 'import ensurepip, venv' >/dev/null 2>&1 || missing+=(python3-venv)
+  /usr/bin/python3 -c 'import ensurepip, venv' >/dev/null 2>&1 || missing+=(python3-venv)
   ;&
 test)
   need slirp4netns slirp4netns

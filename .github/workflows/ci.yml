@@ -12,7 +12,7 @@ jobs:
     timeout-minutes: 120
     # The tests install Debian's packages, and create mounts and network namespaces.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

@@ -15,7 +15,7 @@ jobs:
         shard: [1, 2, 3, 4, 5, 6]
     # The tests install Debian's packages, and create mounts and network namespaces.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --volume /tmp --volume /var/tmp # podman cannot keep images on an overlay
     steps:
       - uses: actions/checkout@v5

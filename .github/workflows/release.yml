@@ -25,7 +25,7 @@ jobs:
         run: openssl pkey -pubin -in packaging/release.pub
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false
       - uses: mamba-org/setup-micromamba@v2

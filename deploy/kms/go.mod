@@ -1,6 +1,6 @@
 module github.com/cassandra-security-manager/csm/deploy/kms
 
-go 1.26.0
+go 1.27.0
 
 require gocloud.dev v0.51.0
 

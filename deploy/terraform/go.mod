@@ -1,6 +1,6 @@
 module github.com/cassandra-security-manager/csm/deploy/terraform
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/cassandra-security-manager/csm/deploy/sdk/go v0.0.0

@@ -68,7 +68,7 @@ func Parse(s string) (Key, error) {
 }
 
 // Generate makes a key, post-quantum ones included. rand is the source of randomness (crypto/rand.Reader outside tests; crypto/ecdsa and
-// crypto/rsa of Go 1.26 use the system's source whatever they are given).
+// crypto/rsa use the system's source whatever they are given).
 func Generate(k Key, rand io.Reader) (crypto.Signer, error) {
 	if s := setOf(k); s != nil {
 		return s.generate()

@@ -1,6 +1,6 @@
 module github.com/cassandra-security-manager/csm/test/tools
 
-go 1.26.7
+go 1.27.0
 
 tool (
 	github.com/goreleaser/nfpm/v2/cmd/nfpm

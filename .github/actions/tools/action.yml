@@ -8,7 +8,7 @@ runs:
       shell: bash
     - uses: actions/setup-node@v6
       with:
-        node-version: 22
+        node-version: 26
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none

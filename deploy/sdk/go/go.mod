@@ -1,3 +1,3 @@
 module github.com/cassandra-security-manager/csm/deploy/sdk/go
 
-go 1.26.0
+go 1.27.0

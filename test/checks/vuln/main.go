@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	scanner = "golang.org/x/vuln/cmd/govulncheck@v1.10.0"
+	scanner = "golang.org/x/vuln/cmd/govulncheck@v1.11.0"
 	// snapshot is a module that holds the Go vulnerability database. It needs no server but the module proxy, and a new
 	// report cannot fail an unrelated change.
 	snapshot = "golang.org/x/vulndb@v0.0.0-20261105234957-e22db6528018"

@@ -153,8 +153,11 @@ func TestARestoreLetsNoOneBackIn(t *testing.T) {
 	file := filepath.Join(backupsOf(survivor), filepath.Base(b.Location))
 	w.eventually(func() error {
 		out, err := survivor.Command(t.Context(), "backup", "inspect", file, "--recovery-share", w.Recovery(), "-o", "json")
-		if err != nil || !regexp.MustCompile(`"compromised keys",\s+"count": 2`).MatchString(w.lastOutput(survivor, "backup")) {
-			return fmt.Errorf("the record lacks the last revocation: %v\n%s", err, out)
+		if err != nil {
+			return fmt.Errorf("inspect the backup: %w\n%s", err, out)
+		}
+		if !regexp.MustCompile(`"compromised keys",\s+"count": 2`).MatchString(w.lastOutput(survivor, "backup")) {
+			return fmt.Errorf("the record lacks the last revocation:\n%s", out)
 		}
 		return nil
 	})

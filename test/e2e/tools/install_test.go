@@ -33,7 +33,7 @@ func pythonTools(t *testing.T) string {
 	t.Helper()
 	uv := filepath.Join(thirdparty.Python(t, "uv==0.14.0"), "bin", "uv")
 	return filepath.Join(install(t, "requirements.txt", func(dir string) {
-		thirdparty.Run(t, dir, "python3", "-m", "venv", "--without-pip", "env")
+		thirdparty.Run(t, dir, thirdparty.MedusasPython, "-m", "venv", "--without-pip", "env")
 		thirdparty.Run(t, dir, uv, "pip", "install", "--quiet", "--compile-bytecode", "--python", "env", "-r", "requirements.txt")
 	}), "env", "bin")
 }

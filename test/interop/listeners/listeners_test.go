@@ -66,7 +66,7 @@ func startMedusa(t *testing.T, dir, grpc string) listener.Target {
 	target := freeTarget(t)
 	must(t, os.WriteFile(filepath.Join(dir, "medusa.ini"), fmt.Appendf(nil, settings, dir, target.Port, grpc), 0o600))
 
-	python := filepath.Join(thirdparty.Python(t, "cassandra-medusa==0.31.0", "grpcio-health-checking"), "bin", "python")
+	python := filepath.Join(thirdparty.PythonOf(t, thirdparty.MedusasPython, "cassandra-medusa==0.31.0", "grpcio-health-checking"), "bin", "python")
 	serve(t, target, process.Spec{Name: "Medusa", Dir: dir, Path: python, Args: []string{"-m", "medusa.service.grpc.server", "server.py", "medusa.ini"}})
 	return target
 }
