@@ -111,8 +111,6 @@ var commandTypes = []commandType{
 	plain(&v1.AskKekRotation{}, "kek.request-rotation", low, "A controller was asked to replace its key encryption key."),
 	plain(&v1.RewrapDeks{}, "kek.rotate", low, "A controller replaced its key encryption key."),
 	security(&v1.ReplaceRecoveryKey{}, "recovery-key.replace", high, "The key that opens backups was replaced."),
-	plain(&v1.StoreRecoveryShare{}, "recovery-key.store", low, "The recovery share began to wait on the controllers for a person."),
-	plain(&v1.ConfirmRecoveryShare{}, "recovery-key.confirm", low, "A person has received the recovery share."),
 	security(&v1.SetCustodians{}, "custodians.set", high, "The custodians of the unseal key were replaced."),
 	security(&v1.GiveCustodianShare{}, "custodians.give-share", medium, "A custodian handed in a share of the unseal key."),
 

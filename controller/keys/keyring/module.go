@@ -46,8 +46,7 @@ func Module(guards ...ShredGuard) state.Module {
 			state.HandleSince(r, SchemaRewraps, rewrapHeldKey)
 			state.HandleSince(r, SchemaResidency, shareDEKs)
 			state.HandleSince(r, SchemaResidency, retireDEK)
-			state.HandleSince(r, schemaShares, storeShare)
-			state.HandleSince(r, schemaShares, confirmShare)
+			registerShares(r)
 		},
 		TenantData: []state.TenantData{
 			{Tables: "keys key_protections deks dek_wraps tenant_bindings",

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -29,6 +30,20 @@ CREATE TABLE recovery_shares (
 
 // RecoveryName is the resource of the recovery share.
 const RecoveryName = KEKs + RecoveryRecipient
+
+// The audit events of a share that waits.
+var (
+	EventShareStored = events.Type{Name: "recovery-key.store", Severity: events.Low,
+		Doc: "The recovery share began to wait on the controllers for a person."}
+	EventShareReceived = events.Type{Name: "recovery-key.confirm", Severity: events.Low, Doc: "A person has received the recovery share."}
+)
+
+func registerShares(r *state.Registry) {
+	state.HandleSince(r, schemaShares, storeShare)
+	r.Audit(&clusterv1.StoreRecoveryShare{}, EventShareStored)
+	state.HandleSince(r, schemaShares, confirmShare)
+	r.Audit(&clusterv1.ConfirmRecoveryShare{}, EventShareReceived)
+}
 
 func storeShare(a *state.Apply, c *clusterv1.StoreRecoveryShare) (*clusterv1.Empty, error) {
 	bound, err := Bindings(a.Context(), a.Querier())

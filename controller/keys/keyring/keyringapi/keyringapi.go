@@ -46,7 +46,7 @@ func Feature(d Deps) feature.Feature {
 			s.registerPlans()
 		}}
 	f.Jobs = []jobs.Kind{d.rotationJob()}
-	f.Events = []events.Type{keyring.EventBind, eventDownload}
+	f.Events = []events.Type{keyring.EventBind, keyring.EventShareStored, keyring.EventShareReceived, eventDownload}
 	f.Loops = []feature.Loop{{Name: "settle the keys of bound tenants", AfterRestore: feature.Local, Every: 10 * time.Second,
 		Rest: 50 * time.Millisecond,
 		Wake: []string{keyring.BindingsChanged, keyring.DEKs, keyring.KEKs, resource.Controller("")}, Run: d.Keyring.SettleBindings},
