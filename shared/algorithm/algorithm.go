@@ -11,6 +11,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
+	"crypto/mldsa"
 	"crypto/rsa"
 	"crypto/x509"
 	"fmt"
@@ -139,7 +140,7 @@ func CheckCA(pub crypto.PublicKey) error {
 func CheckTLS(pub crypto.PublicKey) error {
 	if p, ok := pub.(*PublicKey); ok {
 		return fault.New(fault.Refused, "post-quantum-key",
-			"a certificate of a %s key cannot be used here: the TLS of Cassandra's JVMs and of CSM knows no such keys", p.Algorithm()).
+			"a certificate of a %s key cannot be used here: the TLS of Cassandra's JVMs knows no such keys", p.Algorithm()).
 			Do("make a key of one of %v; post-quantum keys are for applications that ask with `csm certificate issue`", All())
 	}
 	return nil
@@ -160,6 +161,8 @@ func Name(pub crypto.PublicKey) string {
 		return "Ed25519"
 	case *PublicKey:
 		return string(p.Algorithm())
+	case *mldsa.PublicKey:
+		return p.Parameters().String()
 	case nil:
 		return "unknown"
 	}
@@ -168,7 +171,7 @@ func Name(pub crypto.PublicKey) string {
 
 // Signature returns the signature algorithm for a key of the catalogue: SHA-384 for P-384 and RSA, SHA-512 for P-521.
 // RSA uses PKCS #1 v1.5, which every JVM that runs Cassandra verifies. Post-quantum keys are a fault, because
-// crypto/x509 has no constants for them.
+// none of those JVMs does.
 func Signature(pub crypto.PublicKey) (x509.SignatureAlgorithm, error) {
 	k, err := OfPublic(pub)
 	if err != nil {

@@ -109,8 +109,8 @@ func VerifyChain(leaf *x509.Certificate, inter, roots []*x509.Certificate, now t
 
 // SameKey says whether two public keys are equal.
 func SameKey(a, b crypto.PublicKey) bool {
-	k, ok := a.(interface{ Equal(crypto.PublicKey) bool })
-	return ok && k.Equal(b)
+	k, ok := catalogued(a).(interface{ Equal(crypto.PublicKey) bool })
+	return ok && k.Equal(catalogued(b))
 }
 
 // SelfIssued says whether subject and issuer of a certificate are the same name.

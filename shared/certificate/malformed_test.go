@@ -107,7 +107,7 @@ func FuzzRequests(f *testing.F) {
 		switch {
 		case err == nil && !bytes.Equal(r.Raw, der):
 			t.Error("another request was read")
-		case err == nil && r.SignatureAlgorithm != x509.UnknownSignatureAlgorithm && r.CheckSignature() != nil:
+		case err == nil && classical == nil && r.SignatureAlgorithm != x509.UnknownSignatureAlgorithm && known.CheckSignature() != nil:
 			t.Error("crypto/x509 refuses the signature")
 		case classical == nil && known.CheckSignature() == nil && fault.HasReason(err, "bad-csr-signature"):
 			t.Error("crypto/x509 takes the signature")

@@ -2,6 +2,7 @@ package certificate
 
 import (
 	"crypto"
+	"crypto/mldsa"
 	"crypto/x509"
 	"encoding/asn1"
 
@@ -66,11 +67,25 @@ func ParsePublicKey(spki []byte) (crypto.PublicKey, error) {
 // KeyOf returns the public key of a certificate, post-quantum keys included, or nil if it is unsupported.
 func KeyOf(c *x509.Certificate) crypto.PublicKey {
 	if c.PublicKey != nil {
-		return c.PublicKey
+		return catalogued(c.PublicKey)
 	}
 	pub, err := ParsePublicKey(c.RawSubjectPublicKeyInfo)
 	if err != nil {
 		return nil
 	}
 	return pub
+}
+
+// catalogued gives an ML-DSA key that crypto/x509 has parsed the type that all post-quantum keys have here.
+func catalogued(pub crypto.PublicKey) crypto.PublicKey {
+	p, ok := pub.(*mldsa.PublicKey)
+	if !ok {
+		return pub
+	}
+
+	own, err := algorithm.NewPublicKey(algorithm.Key(p.Parameters().String()), p.Bytes())
+	if err != nil {
+		return pub
+	}
+	return own
 }

@@ -109,7 +109,7 @@ func DecodeRequest(der []byte) (*x509.CertificateRequest, error) {
 			return nil, unreadableRequest(err)
 		}
 	}
-	if r.PublicKey == nil {
+	if r.PublicKey = catalogued(r.PublicKey); r.PublicKey == nil {
 		r.PublicKey, err = ParsePublicKey(r.RawSubjectPublicKeyInfo)
 	}
 	return r, err

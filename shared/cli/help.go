@@ -6,18 +6,35 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // helpWidth is the number of columns at which help is wrapped. Examples are not wrapped, so that they can be copied.
 const helpWidth = 110
 
+func init() { cobra.AddTemplateFunc("flagUsages", flagUsages) }
+
+// flagUsages lists flags. Only a switch that is on by default shows that it takes a value.
+func flagUsages(flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	shown.SortFlags = flags.SortFlags
+	flags.VisitAll(func(f *pflag.Flag) {
+		plain := *f
+		if f.Value.Type() == "bool" && f.DefValue == "false" {
+			plain.Value = struct{ pflag.Value }{f.Value} // hides IsBoolFlag, for which pflag prints [=true|false]
+		}
+		shown.AddFlag(&plain)
+	})
+	return shown.FlagUsagesWrapped(helpWidth)
+}
+
 // useHelp makes the help of every command open with what the command does, and wraps it. Only -v lists the global flags.
 func useHelp(root *cobra.Command) {
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", fmt.Sprintf(".FlagUsagesWrapped %d ", helpWidth)))
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", " | flagUsages "))
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) {
 		text := c.UsageString()
 		if c.HasParent() && !Of(c).Verbose {
-			global := strings.TrimRight(c.InheritedFlags().FlagUsagesWrapped(helpWidth), " \n")
+			global := strings.TrimRight(flagUsages(c.InheritedFlags()), " \n")
 			text = strings.Replace(text, "Global Flags:\n"+global, flagsOfParents(c)+"Add -v to --help to see the global flags.", 1)
 		}
 		fmt.Fprintf(c.OutOrStdout(), "%s\n\n%s", wrap(description(c), helpWidth), text)
@@ -28,7 +45,7 @@ func useHelp(root *cobra.Command) {
 func flagsOfParents(c *cobra.Command) (text string) {
 	for p := c.Parent(); p.HasParent(); p = p.Parent() {
 		if p.HasAvailablePersistentFlags() {
-			text += fmt.Sprintf("Flags of %s:\n%s\n", p.CommandPath(), p.PersistentFlags().FlagUsagesWrapped(helpWidth))
+			text += fmt.Sprintf("Flags of %s:\n%s\n", p.CommandPath(), flagUsages(p.PersistentFlags()))
 		}
 	}
 	return text

@@ -51,7 +51,7 @@ func referencePage(root *cobra.Command) string {
 		if c.Example != "" {
 			text += "\n\nExamples:\n" + c.Example
 		}
-		if flags := c.LocalFlags().FlagUsagesWrapped(helpWidth); flags != "" {
+		if flags := flagUsages(c.LocalFlags()); flags != "" {
 			text += "\n\nFlags:\n" + strings.TrimRight(flags, "\n")
 		}
 		fmt.Fprintf(&b, "```text\n%s\n```\n\n", text)

@@ -58,8 +58,8 @@ func TestUsageErrorsSayWhatToType(t *testing.T) {
 		"get a":                       "x get needs --limit",
 		"get a --limit 1":             "x get needs --all or --own",
 		"get a --limit 1 --all --own": "--all and --own cannot be used together",
-		"get a --limit many":          `"many" is not a valid number for --limit`,
-		"get a --all=maybe":           "--all takes true or false",
+		"get a --limit many":          "--limit: must be an integer",
+		"get a --all=maybe":           "--all: must be true or false",
 		"get a --timeout soon":        `--timeout: "soon" is not a time span`,
 		"get a --limt 1":              "did you mean --limit?",
 	} {

@@ -17,7 +17,7 @@ var (
 	missingFlags = regexp.MustCompile(`^required flag\(s\) (.*) not set`)
 	missingOne   = regexp.MustCompile(`^at least one of the flags in the group \[(.*?)\]`)
 	exclusive    = regexp.MustCompile(`none of the others can be; \[(.*?)\]`)
-	wrongValue   = regexp.MustCompile(`^invalid argument (".*") for "(?:-., )?(--[\w-]+)" flag: (?:strconv\.Parse(\w+))?(.*)`)
+	wrongValue   = regexp.MustCompile(`^invalid argument ".*" for "(?:-., )?(--[^"]+)" flag: (.*)$`)
 	flagName     = regexp.MustCompile(`[\w-]+`)
 )
 
@@ -56,16 +56,10 @@ func explainUsage(c *cobra.Command, msg string) string {
 	if m := exclusive.FindStringSubmatch(msg); m != nil {
 		return listFlags(m[1], "and") + " cannot be used together"
 	}
-	switch m := wrongValue.FindStringSubmatch(msg); {
-	case m == nil:
-		return msg
-	case m[3] == "":
-		return m[2] + ": " + m[4]
-	case m[3] == "Bool":
-		return m[2] + " takes true or false, not " + m[1]
-	default:
-		return m[1] + " is not a valid number for " + m[2]
+	if m := wrongValue.FindStringSubmatch(msg); m != nil {
+		return m[1] + ": " + m[2]
 	}
+	return msg
 }
 
 func listFlags(text, conjunction string) string {

@@ -132,7 +132,7 @@ func (e leafSpec) check(c *x509.Certificate) error {
 		ok   bool
 		why  string
 	}{
-		{"csm_size", len(c.Raw) <= maxLeaf || c.PublicKey == nil, // a post-quantum key is never a node's
+		{"csm_size", len(c.Raw) <= maxLeaf || algorithm.CheckTLS(certificate.KeyOf(c)) != nil, // a post-quantum key is never a node's
 			"a leaf has at most 6 KiB, or links between nodes could fail"},
 		{"csm_chain", !e.template.NeedsNode || len(c.Raw)+e.above <= keystore.MaxSentChain,
 			"a node sends at most 12 KiB of certificates, or links between nodes could fail"},
