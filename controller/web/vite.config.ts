@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import react from '@vitejs/plugin-react'
 import { defineConfig, type Plugin } from 'vite'
 
@@ -23,7 +23,7 @@ const checkMantineStyles: Plugin = {
 
 export default defineConfig({
   plugins: [react(), checkMantineStyles],
-  resolve: { alias: { '@': fileURLToPath(new URL('src', import.meta.url)) } },
+  resolve: { alias: { '@': join(import.meta.dirname, 'src') } },
   server: { proxy: { '/v1': forward, '/assets/manual': forward } },
   build: {
     assetsInlineLimit: 0, // the content security policy allows no data: URLs

@@ -43,7 +43,7 @@ async function saveSigned(tenant: string): Promise<Saved> {
   const { note, size, time } = checkpoint
   if (size > maxEvents) throw new Error(tooMany)
   const parts = [exportHeader(note, keys?.map(({ key }) => key) ?? [])]
-  for (let from = 0; from < size; ) {
+  for (let from = 0; from < size;) {
     const query = { from, to: size, tenant: lastId(tenant) }
     const lines = await (await withinRateLimit(() => download(api.exportAuditEntries, '', { query }))).text()
     if (!lines.endsWith('\n')) throw new Error('the controller’s answer is incomplete; export again')
