@@ -38,8 +38,7 @@ public record CertificateFile(Csm csm, Path path, String tenant, IssueBody reque
       return false;
     }
 
-    var lock = RenewalLock.acquire(path);
-    try (lock) {
+    try (var _ = RenewalLock.acquire(path)) {
       var body = dueRequest(header); // another program may have renewed the file meanwhile
       if (body == null) {
         return false;

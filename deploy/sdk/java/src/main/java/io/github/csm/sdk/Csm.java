@@ -1,6 +1,5 @@
 package io.github.csm.sdk;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.github.csm.sdk.generated.ApiClient;
 import io.github.csm.sdk.generated.ApiException;
 import io.github.csm.sdk.generated.model.ChangePlan;
@@ -16,6 +15,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.ObjectMapper;
 
 /** The client that the classes in {@code generated.api} take: {@code new ClustersApi(csm)}. Threads can share it. */
 public final class Csm extends ApiClient {
@@ -57,7 +58,7 @@ public final class Csm extends ApiClient {
         throw new ApiException(response.statusCode(), "no plan: " + response.body(), response.headers(), response.body());
       }
       return JSON.readValue(response.body(), ChangePlan.class);
-    } catch (IOException e) {
+    } catch (IOException | JacksonException e) {
       throw new ApiException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -69,7 +70,7 @@ public final class Csm extends ApiClient {
   public static Optional<Problem> problem(ApiException e) {
     try {
       return Optional.ofNullable(JSON.readValue(String.valueOf(e.getResponseBody()), Problem.class)).filter(p -> p.getReason() != null);
-    } catch (IOException notJson) {
+    } catch (JacksonException notJson) {
       return Optional.empty();
     }
   }
@@ -138,7 +139,7 @@ public final class Csm extends ApiClient {
       var http = HttpClient.newBuilder().sslContext(Trust.context(pin, caFile)).connectTimeout(Duration.ofSeconds(10)).build();
       var transport = new Transport(http, servers.stream().map(URI::create).toList(), timeout);
       var session = username == null ? null : new Session(transport, username, password);
-      return new Csm(new HttpAdapter(transport, apiKey, session), servers.get(0));
+      return new Csm(new HttpAdapter(transport, apiKey, session), servers.getFirst());
     }
   }
 }

@@ -10,22 +10,18 @@ import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
 
 /** Presents the transport as an HttpClient, which is the only place where the generated code lets a request be retried. */
 final class HttpAdapter extends HttpClient {
-  private static final Pattern NON_ASCII = Pattern.compile("[^\\x00-\\x7f]+");
-
   private final Transport transport;
   private final String apiKey;
   private final Session session;
@@ -39,24 +35,14 @@ final class HttpAdapter extends HttpClient {
   @Override
   public <T> HttpResponse<T> send(HttpRequest request, HttpResponse.BodyHandler<T> handler) throws IOException, InterruptedException {
     var response = session == null ? transport.send(request, apiKey) : session.send(request);
-    var isJson = response.headers().firstValue("Content-Type").orElse("").matches("application/(.*\\+)?json(;.*)?");
     var subscriber = handler.apply(new Buffered<>(response, null));
     subscriber.onSubscribe(new Flow.Subscription() {
       @Override public void request(long n) {}
       @Override public void cancel() {}
     });
-    subscriber.onNext(List.of(ByteBuffer.wrap(isJson ? asciiJson(response.body()) : response.body())));
+    subscriber.onNext(List.of(ByteBuffer.wrap(response.body())));
     subscriber.onComplete();
     return new Buffered<>(response, subscriber.getBody().toCompletableFuture().join());
-  }
-
-  /** Escapes all non-ASCII text. The generated code decodes with the default charset, which Java 17 takes from the locale. */
-  private static byte[] asciiJson(byte[] json) {
-    return NON_ASCII.matcher(new String(json, StandardCharsets.UTF_8)).replaceAll(match -> {
-      var escaped = new StringBuilder();
-      match.group().chars().forEach(c -> escaped.append("\\\\u%04x".formatted(c)));
-      return escaped.toString();
-    }).getBytes(StandardCharsets.US_ASCII);
   }
 
   private record Buffered<T>(HttpResponse<?> raw, T body) implements HttpResponse<T>, HttpResponse.ResponseInfo {
@@ -89,4 +75,8 @@ final class HttpAdapter extends HttpClient {
   @Override public Optional<Authenticator> authenticator() { return transport.http.authenticator(); }
   @Override public Version version() { return transport.http.version(); }
   @Override public Optional<Executor> executor() { return transport.http.executor(); }
+  @Override public void shutdown() { transport.http.shutdown(); }
+  @Override public void shutdownNow() { transport.http.shutdownNow(); }
+  @Override public boolean awaitTermination(Duration limit) throws InterruptedException { return transport.http.awaitTermination(limit); }
+  @Override public boolean isTerminated() { return transport.http.isTerminated(); }
 }

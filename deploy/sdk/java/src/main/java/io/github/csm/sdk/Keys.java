@@ -19,7 +19,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Makes P-384 keys and their requests, and reads them from PEM. The JDK has no API for requests or PEM. */
+/** Makes P-384 keys and their requests, and reads them from PEM. The JDK has no API for requests, and only a preview for PEM. */
 final class Keys {
   private static final int SEQUENCE = 0x30;
   private static final int BIT_STRING = 0x03;
@@ -58,7 +58,7 @@ final class Keys {
     if (keys.size() != 1 || chain.isEmpty()) {
       throw new GeneralSecurityException("the file does not hold one key and its certificates");
     }
-    var key = KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(keys.get(0)));
+    var key = KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(keys.getFirst()));
     return new KeyStore.PrivateKeyEntry(key, chain.toArray(Certificate[]::new));
   }
 

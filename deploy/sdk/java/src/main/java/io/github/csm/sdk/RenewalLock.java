@@ -43,8 +43,8 @@ final class RenewalLock implements AutoCloseable {
       }
 
       try {
-        Thread.sleep(POLL.toMillis());
-      } catch (InterruptedException e) {
+        Thread.sleep(POLL);
+      } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted while another program was renewing " + path);
       }

@@ -9,6 +9,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Objects;
+import tools.jackson.core.JacksonException;
 
 /** Adds an access token to each request. It refreshes the session, or logs in again if the session has ended. */
 final class Session {
@@ -54,11 +55,17 @@ final class Session {
     if (response.statusCode() != 200) {
       throw new IOException("the login failed: " + new String(response.body(), StandardCharsets.UTF_8));
     }
-    return Csm.JSON.readValue(response.body(), LoginResult.class);
+
+    try {
+      return Csm.JSON.readValue(response.body(), LoginResult.class);
+    } catch (JacksonException e) {
+      // Unchecked, it would end the loop of keepFresh.
+      throw new IOException("failed to read the response to the login", e);
+    }
   }
 
   private HttpResponse<byte[]> post(String path, Object body) throws IOException, InterruptedException {
-    var request = HttpRequest.newBuilder(transport.servers.get(0).resolve(path)).header("Content-Type", "application/json");
+    var request = HttpRequest.newBuilder(transport.servers.getFirst().resolve(path)).header("Content-Type", "application/json");
     return transport.send(request.POST(HttpRequest.BodyPublishers.ofByteArray(Csm.JSON.writeValueAsBytes(body))).build(), null);
   }
 }

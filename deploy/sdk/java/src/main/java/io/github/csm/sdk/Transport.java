@@ -38,7 +38,7 @@ final class Transport {
   }
 
   HttpResponse<byte[]> send(HttpRequest original, String token) throws IOException, InterruptedException {
-    var request = HttpRequest.newBuilder(original, (name, value) -> true).setHeader("User-Agent", "csm-sdk-java");
+    var request = HttpRequest.newBuilder(original, (_, _) -> true).setHeader("User-Agent", "csm-sdk-java");
     if (token != null) {
       request.setHeader("Authorization", "Bearer " + token);
     }
@@ -75,7 +75,7 @@ final class Transport {
       return response.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       throw new IOException(request.uri().getAuthority() + ": " + e.getCause(), e.getCause());
-    } catch (TimeoutException e) {
+    } catch (TimeoutException _) {
       throw new HttpTimeoutException(request.uri().getAuthority() + " did not answer within " + timeout);
     } finally {
       response.cancel(true);

@@ -85,7 +85,7 @@ final class Trust extends X509ExtendedTrustManager {
     // Agents have certificates of the system CA too.
     Collection<List<?>> names = Objects.requireNonNullElse(chain[0].getSubjectAlternativeNames(), List.of());
     var uris = names.stream().filter(name -> name.get(0).equals(URI_NAME)).map(name -> name.get(1).toString()).toList();
-    if (uris.size() != 1 || !uris.get(0).matches("spiffe://[^/]+/controller/[^/]+")) {
+    if (uris.size() != 1 || !uris.getFirst().matches("spiffe://[^/]+/controller/[^/]+")) {
       throw new CertificateException("the server is not a controller");
     }
   }
