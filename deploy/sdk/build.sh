@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
 # Generates, checks and packs one SDK in a copy of its folder: build.sh python|java|typescript FOLDER
-# With --generate-only as third argument, the Python SDK is only generated.
 set -euo pipefail
 
 language=${1:?usage: build.sh python|java|typescript FOLDER}
@@ -18,16 +17,17 @@ cd "$out"
 case $language in
 python)
   tools=$root/build/tools/sdk-python
-  if ! cmp -s build-requirements.txt "$tools/installed.txt"; then
+  # An environment keeps the Python that created it, so another Python needs a new one.
+  wanted=$(python3 --version && cat build-requirements.txt)
+  if ! cmp -s - "$tools/installed.txt" <<<"$wanted"; then
     python3 -m venv --clear "$tools"
     "$tools/bin/pip" install -q --disable-pip-version-check --no-compile -r build-requirements.txt
-    cp build-requirements.txt "$tools/installed.txt"
+    echo "$wanted" >"$tools/installed.txt"
   fi
   # Without --fail-on-warning, the generator leaves out what it cannot express and still succeeds.
   "$tools/bin/openapi-python-client" generate --path openapi.json --config generator.yaml --meta none \
     --output-path csm_sdk/generated --fail-on-warning
   "$tools/bin/python" write_groups.py
-  [ "${3:-}" = --generate-only ] && exit
   "$tools/bin/mypy" --strict --follow-imports=silent csm_sdk/*.py csm_sdk/generated/groups.py examples write_groups.py
   "$tools/bin/pip" wheel -q --disable-pip-version-check --no-deps --wheel-dir dist .
   ;;

@@ -6,13 +6,11 @@ import re
 from pathlib import Path
 
 GENERATED = Path("csm_sdk/generated")
-HEADER = """from __future__ import annotations
-import builtins, datetime
+HEADER = """import builtins, datetime
 from collections.abc import Iterator
 from typing import Any
 from ..group import Group as _Group
 from .client import Client as _Client
-from .models import *
 from .types import UNSET, File, Unset
 """
 
@@ -56,8 +54,19 @@ def method(group: str, file: Path) -> str:
 """
 
 
+def import_models_lazily() -> str:
+    """Loads each of the hundreds of models at its first use (PEP 810). Returns the statement that imports them all."""
+    index = GENERATED / "models/__init__.py"
+    source = index.read_text()
+    index.write_text(re.sub("^from ", "lazy from ", source, flags=re.MULTILINE))
+
+    names = re.findall(r"from \.\w+ import (\w+)", source)
+    return f"lazy from .models import {', '.join(names)}\n"
+
+
 def main() -> None:
-    classes, client = HEADER, '\nclass Groups(_Client):\n    tenant: str = "default"\n'
+    classes = HEADER + import_models_lazily()
+    client = '\nclass Groups(_Client):\n    tenant: str = "default"\n'
     for folder in sorted(GENERATED.glob("api/[a-z]*")):
         group, files = folder.name, sorted(folder.glob("[a-z]*.py"))
         if len({method_name(group, file.stem) for file in files}) < len(files):

@@ -33,16 +33,16 @@ var sdkBuilds = map[string]func(t *testing.T, root, dir string) []string{
 		return []string{dir + "/example"}
 	},
 	"python": func(t *testing.T, root, dir string) []string {
-		thirdparty.Run(t, root, "deploy/sdk/build.sh", "python", dir, "--generate-only")
-		return []string{"env", "PYTHONPATH=" + dir + "/python", root + "/build/tools/sdk-python/bin/python",
-			dir + "/python/examples/example.py"}
+		packed := sdkPacked(t, root, "python")
+		thirdparty.Run(t, dir, "python3", "-m", "venv", dir)
+		thirdparty.Run(t, dir, dir+"/bin/pip", "install", "-q", packed+"/dist/csm_sdk-1.2.0-py3-none-any.whl")
+		return []string{dir + "/bin/python", packed + "/examples/example.py"}
 	},
 	"java": func(t *testing.T, root, dir string) []string {
-		java, _ := thirdparty.Java(t)
 		classes := sdkPacked(t, root, "java") + "/target/csm-sdk-1.2.0.jar:" + root + "/build/sdk/java/target/dependency/*"
-		// The default charset is that of a container without a locale.
-		return []string{java, "-XX:TieredStopAtLevel=1", "-Dfile.encoding=US-ASCII", "-Dsun.stdout.encoding=UTF-8", "-cp", classes,
-			root + "/deploy/sdk/java/Example.java"}
+		// This is the Java on the PATH, because the harness's is the older one that Cassandra needs.
+		// The example runs without a locale, and would print only ASCII.
+		return []string{"java", "-XX:TieredStopAtLevel=1", "-Dstdout.encoding=UTF-8", "-cp", classes, root + "/deploy/sdk/java/Example.java"}
 	},
 	"typescript": func(t *testing.T, root, dir string) []string {
 		packed := sdkPacked(t, root, "typescript")

@@ -4,7 +4,7 @@ import copy
 import re
 import ssl
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, ParamSpec, Protocol, Self, TypeVar
+from typing import Any, Protocol, Self
 
 import httpx
 
@@ -15,10 +15,6 @@ from .generated.models.change_plan import ChangePlan
 from .generated.types import Unset
 from .session import Session
 from .transport import RetryingTransport
-
-P = ParamSpec("P")
-T = TypeVar("T")
-T_co = TypeVar("T_co", covariant=True)
 
 
 class Client(Groups):
@@ -140,15 +136,15 @@ def _trust(pin: str | None, ca_file: str | None) -> Callable[[httpx.URL], ssl.SS
     return lambda _: context
 
 
-class _Page(Protocol[T_co]):
+class _Page[T](Protocol):
     @property
-    def items(self) -> Sequence[T_co] | None: ...
+    def items(self) -> Sequence[T] | None: ...
 
     @property
     def next_page_token(self) -> str | Unset: ...
 
 
-def items(list_page: Callable[P, _Page[T] | None], /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
+def items[**P, T](list_page: Callable[P, _Page[T] | None], /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
     """Yields the items of all pages: `items(list_clusters.sync, "default", client=client)`."""
     while page := list_page(*args, **kwargs):
         yield from page.items or ()

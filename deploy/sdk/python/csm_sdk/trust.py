@@ -4,7 +4,6 @@ import hashlib
 import re
 import socket
 import ssl
-import sys
 
 from .errors import UntrustedServerError
 
@@ -35,9 +34,7 @@ def _unverified_chain(host: str, port: int) -> list[bytes]:
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
     with socket.create_connection((host, port), timeout=10) as raw, context.wrap_socket(raw, server_hostname=host) as tls:
-        if sys.version_info >= (3, 13):
-            return tls.get_unverified_chain()
-        return [ssl.PEM_cert_to_DER_cert(c.public_bytes()) for c in getattr(tls, "_sslobj").get_unverified_chain()]
+        return tls.get_unverified_chain()
 
 
 class _ControllerSocket(ssl.SSLSocket):
