@@ -1,4 +1,4 @@
-import { createHash, createPrivateKey, randomUUID, X509Certificate } from 'node:crypto'
+import { createPrivateKey, hash, randomUUID, X509Certificate } from 'node:crypto'
 import { open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -7,7 +7,7 @@ import { newKey } from './csr.js'
 import { CsmError } from './errors.js'
 import { withRenewalLock } from './lock.js'
 
-const sha256 = (data: string | Buffer) => createHash('sha256').update(data).digest('hex')
+const sha256 = (data: string | Buffer) => hash('sha256', data)
 
 /**
  * One PEM file holds key and chain, so a reader never sees a key with the wrong certificate. Pass its content as both

@@ -10,10 +10,7 @@ type TryLock = (descriptor: number) => boolean
 
 let tryLock: TryLock | undefined
 
-/**
- * Node has no file locks of its own. Without the add-on, overlapping renewals cost a second certificate.
- * Its version is pinned, because 1.6.0 crashes Node 20 when it loads.
- */
+/** Node has no file locks of its own. Without the add-on, overlapping renewals cost a second certificate. */
 function loadTryLock(): TryLock {
   try {
     return createRequire(import.meta.url)('fs-native-extensions').tryLock
@@ -30,16 +27,12 @@ function loadTryLock(): TryLock {
 export async function withRenewalLock<T>(path: string, work: () => Promise<T>): Promise<T> {
   tryLock ??= loadTryLock()
   const target = await realpath(path).catch(() => path) // the file may not exist yet
-  const file = await open(join(dirname(target), `.${basename(target)}.csm-lock`), 'a+', 0o600)
+  await using file = await open(join(dirname(target), `.${basename(target)}.csm-lock`), 'a+', 0o600)
 
-  try {
-    const deadline = performance.now() + waitMs
-    while (!tryLock(file.fd)) {
-      if (performance.now() > deadline) throw new Error(`another program is renewing ${path}`)
-      await sleep(pollMs)
-    }
-    return await work()
-  } finally {
-    await file.close()
+  const deadline = performance.now() + waitMs
+  while (!tryLock(file.fd)) {
+    if (performance.now() > deadline) throw new Error(`another program is renewing ${path}`)
+    await sleep(pollMs)
   }
+  return await work() // without the await, the file would close before the work ends
 }

@@ -61,12 +61,11 @@ export class Transport {
   }
 
   async #attempt(server: URL, request: Request, headers: Record<string, string>, body: Buffer): Promise<Response> {
-    const { response, content } = await within(this.options.timeoutMs, request.signal, async (signal) => {
-      const agent = await this.#agentFor(server, signal)
-      const { pathname, search } = new URL(request.url)
-      const response = await exchange(server, { method: request.method, path: pathname + search, headers, agent, signal }, body)
-      return { response, content: await buffer(response) }
-    })
+    const signal = withTimeout(request.signal, this.options.timeoutMs)
+    const agent = await this.#agentFor(server, signal)
+    const { pathname, search } = new URL(request.url)
+    const response = await exchange(server, { method: request.method, path: pathname + search, headers, agent, signal }, body)
+    const content = await buffer(response)
 
     for (const warning of response.headersDistinct['csm-warning'] ?? []) this.options.onWarning(warning)
     return new Response(content.length > 0 ? new Uint8Array(content) : null, {
@@ -78,21 +77,14 @@ export class Transport {
   async #agentFor(server: URL, signal: AbortSignal): Promise<Agent> {
     if (this.#agent) return this.#agent
 
-    const trust = await within(connectTimeoutMs, signal, (signal) => this.options.trust(server, signal))
+    const trust = await this.options.trust(server, withTimeout(signal, connectTimeoutMs))
     this.#agent ??= new Agent({ ...trust, minVersion: 'TLSv1.3', keepAlive: true })
     return this.#agent
   }
 }
 
-/** Limits the time of `work`. Node can collect an AbortSignal.timeout that only AbortSignal.any holds, and it then never fires. */
-async function within<T>(limitMs: number, outer: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const limit = new AbortController()
-  const timer = setTimeout(() => limit.abort(new DOMException(`no answer within ${limitMs} ms`, 'TimeoutError')), limitMs)
-  try {
-    return await work(AbortSignal.any([outer, limit.signal]))
-  } finally {
-    clearTimeout(timer)
-  }
+function withTimeout(signal: AbortSignal, limitMs: number): AbortSignal {
+  return AbortSignal.any([signal, AbortSignal.timeout(Math.ceil(limitMs))]) // it refuses fractions
 }
 
 /** Node's own fetch cannot be given CAs, so this uses node:https. */

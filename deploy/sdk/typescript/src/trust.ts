@@ -1,4 +1,4 @@
-import { createHash, X509Certificate } from 'node:crypto'
+import { hash, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { type ConnectionOptions, connect, type PeerCertificate } from 'node:tls'
 import { UntrustedServerError } from './errors.js'
@@ -11,7 +11,7 @@ export async function pinnedOptions(server: URL, pin: string, signal: AbortSigna
     await once(socket, 'secureConnect', { signal })
     let certificate = socket.getPeerCertificate(true)
     for (let depth = 0; certificate?.raw && depth < 8; depth++) {
-      if (`sha256:${createHash('sha256').update(certificate.raw).digest('hex')}` === pin) {
+      if (`sha256:${hash('sha256', certificate.raw)}` === pin) {
         return { ca: new X509Certificate(certificate.raw).toString(), checkServerIdentity: requireController }
       }
       certificate = certificate.issuerCertificate
