@@ -34,7 +34,7 @@ var sdkBuilds = map[string]func(t *testing.T, root, dir string) []string{
 	},
 	"python": func(t *testing.T, root, dir string) []string {
 		packed := sdkPacked(t, root, "python")
-		thirdparty.Run(t, dir, "python3", "-m", "venv", dir)
+		thirdparty.Run(t, packed, "python3", "-m", "venv", dir) // the SDK has its own .python-version
 		thirdparty.Run(t, dir, dir+"/bin/pip", "install", "-q", packed+"/dist/csm_sdk-1.2.0-py3-none-any.whl")
 		return []string{dir + "/bin/python", packed + "/examples/example.py"}
 	},
