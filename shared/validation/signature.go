@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"math/big"
 
+	//lint:ignore SA1019 other CAs sign with it, and this only verifies
 	"github.com/cloudflare/circl/sign/ed448"
 	"golang.org/x/crypto/cryptobyte"
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"

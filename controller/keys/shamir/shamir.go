@@ -6,6 +6,8 @@
 // length are split the same way.
 package shamir
 
+//lint:file-ignore SA1019 shares that people hold use this group and these commitments
+
 import (
 	"crypto/aes"
 	"crypto/cipher"

@@ -22,5 +22,6 @@ func loginAdvice(controllerConfig string) string {
 	if text, err := os.ReadFile(controllerConfig); err == nil && setUpController.Match(text) {
 		return "this host has a controller: " + local + ". With a password, " + remote
 	}
-	return remote + "; on a controller's host, " + local + ". If you have no controller yet, `csm-controller dev` starts a trial"
+	return remote + "; with a client certificate, see `csm context set --help`; on a controller's host, " + local +
+		". If you have no controller yet, `csm-controller dev` starts a trial"
 }

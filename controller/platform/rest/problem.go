@@ -168,7 +168,7 @@ func listMistakes(errs []error) (details []*huma.ErrorDetail, summary string) {
 		details, lines = append(details, &detail), append(lines, line)
 	}
 	if more > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", more))
+		lines = append(lines, fmt.Sprintf("and at least %d more", more)) // huma stops at 100
 	}
 	return details, strings.Join(lines, "; ")
 }

@@ -74,7 +74,7 @@ var leavesNoEvent = exceptions{
 	"planSystemKeyChange": "it only reads",
 	"testPolicy testPolicyVersion testTemplate testTemplateVersion": "it only reads",
 	"askClusterHealth buildCRLs":                                    "the system also does it by itself",
-	"batchIssueCertificates logout rewrapVaults":                    "the test's request finds nothing to do",
+	"batchIssueCertificates confirmClock logout rewrapVaults":       "the test's request finds nothing to do",
 	"revokeControllerJoinToken verifySystem finalizeUpgrade":        "a World fakes the controllers",
 }
 

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -106,8 +106,11 @@ func (e *deployment) changed(c *controllers.Controller) {
 	}))
 }
 
+// refusal is what the release says to a newer state, or to the sealed identity that follows it within seconds.
+var refusal = regexp.MustCompile(`controller version that made it|the controller's key`)
+
 // goesBack puts the program of the release on the folder of one controller. It goes on if nothing new is in force, and
-// is refused with what to do if something is.
+// is refused if something is.
 func (m *mixed) goesBack(c *controllers.Controller, before, after string, may bool) {
 	m.t.Helper()
 	m.stop(c)
@@ -117,8 +120,8 @@ func (m *mixed) goesBack(c *controllers.Controller, before, after string, may bo
 		return
 	}
 	m.must(controllers.Eventually(m.t.Context(), patience, func() error {
-		if log := process.Tail(c.Log, 5); c.Running() || !strings.Contains(log, "controller version that made it") {
-			return fmt.Errorf("the program of the release was not refused, or not told why: %s", log)
+		if log := process.Tail(c.Log, 5); c.Running() || !refusal.MatchString(log) {
+			return fmt.Errorf("the program of the release was not refused: %s", log)
 		}
 		return nil
 	}))

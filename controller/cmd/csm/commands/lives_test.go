@@ -12,8 +12,7 @@ func TestANodeIsReplacedByItsPlanAndRejoinsByOneLine(t *testing.T) {
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1")
 	again := u.ok(u.run("node", "rejoin", "prod/n1"))
-	if !strings.Contains(again.out, "csmt_") || !strings.Contains(again.out, "csm-agent") ||
-		!strings.Contains(again.out, "/etc/csm/agent.yaml || install") {
+	if !strings.Contains(again.out, "csmt_") || !strings.Contains(again.out, "--rejoin") || strings.Contains(again.out, "agent.yaml") {
 		t.Errorf("rejoin prints %s", again.out)
 	}
 	if out := u.ok(u.run("node", "get", "prod/n1", "-o", "json")).out; !strings.Contains(out, `"state": "active"`) {

@@ -39,7 +39,7 @@ func TestThousandsOfMistakesAreCountedNotListed(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	for body, want := range map[string]string{
-		`{"csr":"x","authority":"internal","dns":[1` + strings.Repeat(",1", 4999) + `]}`: "and 4991 more",
+		`{"csr":"x","authority":"internal","dns":[1` + strings.Repeat(",1", 4999) + `]}`: "and at least 90 more",
 		`{"csr":"x","authority":"internal","` + strings.Repeat("k", 50_000) + `":1}`:     "more characters",
 	} {
 		r := u.exits(2, u.run("api", "POST", "/v1/tenants/default/certificates:issue", "-d", body, "-v")) // -v: csm shortens nothing

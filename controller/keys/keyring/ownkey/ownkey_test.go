@@ -34,7 +34,7 @@ func TestItAcceptsWhatCryptoAccepts(t *testing.T) {
 	accepted := 0
 	for range 20 {
 		k, other := generate(t, elliptic.P384()), generate(t, elliptic.P384())
-		for _, digest := range [][]byte{random(48), random(64), random(32), make([]byte, 48), n.Bytes(), nil} {
+		for _, digest := range [][]byte{random(48), random(64), random(32), make([]byte, 48), n.Bytes(), {0}} {
 			good, err := ecdsa.SignASN1(rand.Reader, k, digest)
 			if err != nil {
 				t.Fatal(err)
@@ -56,6 +56,9 @@ func TestItAcceptsWhatCryptoAccepts(t *testing.T) {
 					want := ecdsa.VerifyASN1(public, digest, sig)
 					if got := Verify(public, digest, sig, crypto.SHA384); got != want {
 						t.Fatalf("%s, digest %x: %v, crypto/ecdsa says %v", name, digest, got, want)
+					}
+					if got, want := Verify(public, nil, sig, crypto.SHA384), ecdsa.VerifyASN1(public, nil, sig); got != want {
+						t.Fatalf("%s, no digest: %v, crypto/ecdsa says %v", name, got, want)
 					}
 					if want {
 						accepted++

@@ -64,6 +64,10 @@ var order = elliptic.P384().Params().N
 
 // verify implements ECDSA verification (FIPS 186-5, 6.4.2).
 func (t *table) verify(digest, sig []byte) bool {
+	if len(digest) == 0 { // crypto/ecdsa refuses it too
+		return false
+	}
+
 	r, s, ok := parseSignature(sig)
 	if !ok || r.Sign() <= 0 || s.Sign() <= 0 || r.Cmp(order) >= 0 || s.Cmp(order) >= 0 {
 		return false
