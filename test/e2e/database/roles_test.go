@@ -139,13 +139,10 @@ func followsGroup(h harness, ldap *directory.OpenLDAP) {
 	h.contains(h.exits(differs, "db", "check"), "group-not-synced")
 	h.must(ldap.Start(h.t.Context()))
 
+	// The directory confirms that the last members have left, so their roles end without an approval.
 	setMembers(directory.UserDN("deleted"))
-	h.contains(h.exits(differs, "db", "check"), "2 of 2 members have left corp/analysts")
-	waiting := h.exits(running, "db", "apply", "--yes")
-	h.await("alice@corp", is("active"))
-	h.must(h.read(alice))
-	h.approve(waiting)
-	h.csm("db", "apply", "--yes", "--timeout", "3m")
+	h.csm("db", "check")
+	h.await("alice@corp", is("ended"))
 	h.isRefused(alice)
 	h.csm("db", "check")
 }
