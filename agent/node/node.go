@@ -589,7 +589,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	}
 	n.addObservation(f)
 	n.inst.Identify(f)
-	f.Links, f.Reload = n.linkFacts(), n.reloadFacts()
+	f.Links, f.Reload, f.KeptFiles = n.linkFacts(), n.reloadFacts(), n.keptFiles()
 	f.HasMedusa = medusa.IsInstalled(n.o.Instance.MedusaFile(), os.Getenv("PATH"))
 	if n.folder.Copied() {
 		f.Findings = append(f.Findings, &agentv1.Finding{Code: "copied-state", Severity: "error",

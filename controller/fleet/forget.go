@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/reopening"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -101,6 +102,9 @@ func (g gatedHandlers) forgetCluster(a *state.Apply, name string) error {
 	if err := reopening.Forget(a, name); err != nil {
 		return err
 	}
+	if err := trust.ForgetDeparture(a, name); err != nil {
+		return err
+	}
 	if err := orders.Forget(a, name); err != nil {
 		return err
 	}
@@ -143,6 +147,7 @@ var tenantData = []state.TenantData{
 	{Readable: "The addresses of the peers whose connections a node closes", Tables: "link_orders.node", Since: ring.SchemaLinkStages},
 	{Readable: "Hashes of the nodes' lists of clients", Tables: "client_lists.node", Since: ring.SchemaChanges},
 	{Readable: "When nodes were removed, replaced or stolen", Tables: "node_ends.node"},
+	{Readable: "When the release of a cluster was prepared", Tables: "cluster_departures.cluster", Since: trust.DeparturesTable.Number},
 	{Readable: "The settings of clusters", Tables: "clusters", Kept: "a cluster prevents the deletion"},
 	{Readable: "Agents: identities, addresses, and the keys with which they joined",
 		Tables: "agents agent_copies possessions node_token_uses join_challenges", Kept: "a revoked identity must stay revoked"},

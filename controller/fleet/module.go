@@ -52,6 +52,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: ring.SchemaChanges, SQL: ring.ClientListsSchema, Opens: "reports and restarts whose cost does not grow with the ring"},
 			{Number: ring.SchemaRepairs, Opens: "renewals, rotations and restarts on a ring that always repairs"},
 			removal.EndsTable,
+			trust.DeparturesTable,
 		},
 		Alterations: []state.Alteration{
 			{Number: move.SchemaParallelAfterAbsence, Opens: "a ring that was off for months renews its nodes side by side"},

@@ -218,6 +218,9 @@ func scanNodeView(r state.Scanner) (n Node, err error) {
 		Rack: c.Rack, Version: c.CassandraVersion, Running: c.Running, InternodeTLS: tlsMode(c.Internode)}
 	n.Links, n.Instance.Reload = ring.LinksFrom(n.Name, c.Links), move.ReloadOf(&c)
 	n.Instance.Allows = allowedChanges(c.Migration)
+	for _, file := range c.KeptFiles {
+		n.Instance.KeptFiles = append(n.Instance.KeptFiles, KeptFile{Path: file.Path, Purpose: file.Purpose})
+	}
 	for _, x := range c.Findings {
 		n.Instance.Findings = append(n.Instance.Findings,
 			Finding{Code: x.Code, Severity: x.Severity, Message: x.Message, Remedy: x.Remedy, Store: x.Store, Blocks: x.Blocks})

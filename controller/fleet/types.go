@@ -124,6 +124,14 @@ type Instance struct {
 	Reload           *move.Reload `json:"reload,omitempty" doc:"how Cassandra is made to read its stores again"`
 
 	Allows []string `json:"allows,omitempty" doc:"what agent.yaml allows: edit, restart and, in a cluster with protections, repair"`
+
+	KeptFiles []KeptFile `json:"keptFiles,omitempty" doc:"what CSM leaves on the host; absent until the agent has learned of a release"`
+}
+
+// KeptFile is a file or folder that stays on the host of a released cluster.
+type KeptFile struct {
+	Path    string `json:"path"`
+	Purpose string `json:"purpose" enum:"store,jmx-logins,medusa,note,agent" doc:"Cassandra or Medusa needs all but note and agent"`
 }
 
 // Finding is a problem or a notable fact on a node, with its remedy.

@@ -17,6 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/databaseapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/firstroles"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/apps/handover"
+	"github.com/cassandra-security-manager/csm/controller/apps/handover/handoverapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/apps/holder/holderapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
@@ -177,6 +179,9 @@ var features = []struct {
 		return holderapi.Feature(s.Env, s.Ledger, s.Issuance, s.Rules, s.Database)
 	}},
 	{offboard.Module(), func(s Services) feature.Feature { return s.offboarding().Feature() }},
+	{handover.Module(), func(s Services) feature.Feature {
+		return handoverapi.Feature(&handover.Service{Env: s.Env, Database: s.Database})
+	}},
 	{jit.Module(), Services.temporaryAccess},
 	{review.Module(), Services.accessReviews},
 	{activity.Module(), func(s Services) feature.Feature { return activityapi.Feature(s.Env, s.Database) }},

@@ -110,6 +110,9 @@ func (s *Service) Connect(ctx context.Context, cluster, role, authority string, 
 	if _, err := s.instances(ctx, cluster); err != nil {
 		return err
 	}
+	if err := s.checkManaged(ctx, cluster); err != nil {
+		return err
+	}
 	password := []byte(rand.Text())
 	hash, err := bcrypt.GenerateFromPassword(password, bcrypt.DefaultCost)
 	if err != nil {
@@ -135,7 +138,12 @@ func (s *Service) Disconnect(ctx context.Context, cluster, actor string) error {
 			return fmt.Errorf("revoke %s: %w", name, err)
 		}
 	}
-	return s.propose(ctx, cluster, actor, &clusterv1.DisconnectDatabase{Cluster: cluster})
+
+	err = s.propose(ctx, cluster, actor, &clusterv1.DisconnectDatabase{Cluster: cluster})
+	if fault.HasReason(err, "database-in-use") {
+		return fault.From(err).Do("revoke the bundles of the cluster first, or hand them over with `csm cluster release %s`", resource.Last(cluster))
+	}
+	return err
 }
 
 // UselessBundles returns the live bundles that must not keep a cluster connected: spare ones, and all if no node asks for a login or is

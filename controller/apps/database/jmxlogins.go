@@ -69,6 +69,9 @@ func (s *Service) JMXLogins(ctx context.Context, cluster string) (logins []*agen
 	if held, err := restored.IsHeld(ctx, s.Store); err != nil || held { // so would a restored one, and it lacks the newer logins
 		return nil, cmp.Or[error](err, restored.ErrHeld())
 	}
+	if _, err := s.Connection(ctx, cluster); fault.HasReason(err, NotConnected) {
+		return nil, s.checkManaged(ctx, cluster) // after a hand-over, an empty list would lock the tools out
+	}
 
 	all, err := s.jmxRoles(ctx, cluster)
 	if err != nil {

@@ -185,23 +185,29 @@ func applyDisconnect(a *state.Apply, c *clusterv1.DisconnectDatabase) (*clusterv
 		return nil, fault.New(fault.Conflict, "database-in-use", "%s still has access, which could then never end", bundle).
 			Do("revoke the bundles of the cluster first")
 	}
-	if err := leaveRole(a, c.Cluster, ""); err != nil {
-		return nil, err
+
+	a.Record(eventDisconnect.On(Name(c.Cluster)))
+	return &clusterv1.Empty{}, Forget(a, c.Cluster)
+}
+
+// Forget deletes the login of a cluster and the records of its roles. It runs in Apply.
+func Forget(a *state.Apply, cluster string) error {
+	if err := leaveRole(a, cluster, ""); err != nil {
+		return err
 	}
 
-	a.Touch(state.Deleted, Name(c.Cluster))
-	a.Record(eventDisconnect.On(Name(c.Cluster)))
+	a.Touch(state.Deleted, Name(cluster))
 	tables := []string{"databases", "database_roles", "database_uses"}
 	if a.InForce(state.Release13) {
 		tables = append(tables, "database_superusers", "database_choices", "database_reviews", "database_known_superusers",
 			"database_old_sessions")
 	}
 	for _, table := range tables {
-		if _, err := a.Exec(`DELETE FROM `+table+` WHERE cluster = ?`, c.Cluster); err != nil {
-			return nil, err
+		if _, err := a.Exec(`DELETE FROM `+table+` WHERE cluster = ?`, cluster); err != nil {
+			return err
 		}
 	}
-	return &clusterv1.Empty{}, nil
+	return nil
 }
 
 // refuseLiveRoles refuses the deletion of a tenant while one of its roles could still log in.

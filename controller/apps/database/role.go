@@ -151,9 +151,14 @@ func (s *Service) RoleByName(ctx context.Context, name string) (Role, error) {
 	return found[0], nil
 }
 
-// Roles returns all roles of a cluster, ended ones included.
+// ReadRoles returns all roles of a cluster, ended ones included.
+func ReadRoles(ctx context.Context, q state.Querier, cluster string) ([]Role, error) {
+	return state.Collect(ctx, q, scanRole, selectRoles+`cluster = ? ORDER BY role`, cluster)
+}
+
+// Roles is ReadRoles on this controller's state.
 func (s *Service) Roles(ctx context.Context, cluster string) ([]Role, error) {
-	return s.roles(ctx, `cluster = ?`, cluster)
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Role, error) { return ReadRoles(ctx, q, cluster) })
 }
 
 func (s *Service) rolesIn(ctx context.Context, cluster, phase string) ([]Role, error) {

@@ -1,6 +1,7 @@
 package holder
 
 import (
+	"encoding/json"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -112,4 +113,22 @@ func nameRequester(a *state.Apply, _ proto.Message, e events.Event) (events.Even
 
 	_, err := state.Found(a.QueryRow(`SELECT requester FROM holders WHERE name = ?`, name).Scan(&e.OnBehalfOf))
 	return e, err
+}
+
+// ForgetBundles deletes the holders of bundles that CSM no longer manages. It runs in Apply.
+func ForgetBundles(a *state.Apply, bundles []string) error {
+	list, _ := json.Marshal(bundles) // strings always encode
+	names, err := state.Collect(a.Context(), a.Querier(), state.Text,
+		`SELECT name FROM holders WHERE bundle IN (SELECT value FROM json_each(?)) ORDER BY name`, string(list))
+	if err != nil {
+		return err
+	}
+
+	for _, name := range names {
+		if _, err := a.Exec(`DELETE FROM holders WHERE name = ?`, name); err != nil {
+			return err
+		}
+		a.Touch(state.Deleted, name)
+	}
+	return nil
 }

@@ -45,6 +45,8 @@ type Holder struct {
 	// authority and validity are those of the next certificate.
 	authority string
 	validity  time.Duration
+	// departure is that of a bundle's cluster.
+	departure trust.Departure
 	// bundle and version are zero unless the certificate is a bundle's.
 	bundle  bundle.Bundle
 	version bundle.Version
@@ -156,10 +158,26 @@ func (h *Holder) readBundle(ctx context.Context, q state.Querier, name string, n
 		return err
 	}
 	h.authority, h.validity = trusted.Authority, b.Validity
+	if err := h.readDeparture(ctx, q, now); err != nil {
+		return err
+	}
 	if h.Anchors, err = gateway.ClientAnchors(ctx, q, b.Cluster); err != nil {
 		return err
 	}
 	return cmp.Or(h.readWithdrawn(ctx, q, withdrawnRoots, b.Cluster), h.checkAllowed(app))
+}
+
+// readDeparture makes a bundle's last renewal due.
+func (h *Holder) readDeparture(ctx context.Context, q state.Querier, now time.Time) (err error) {
+	if err := trust.CheckManaged(ctx, q, h.bundle.Cluster); err != nil {
+		return err
+	}
+
+	h.departure, err = trust.DepartureOf(ctx, q, h.bundle.Cluster, now)
+	if h.departure.Outdates(h.record.CreateTime, h.record.NotAfter) {
+		h.RenewTime = h.record.NotBefore
+	}
+	return err
 }
 
 func (h *Holder) readApplication(ctx context.Context, q state.Querier, cluster string, now time.Time) error {

@@ -53,6 +53,9 @@ func (s *Service) Issue(ctx context.Context, h *Holder, csr []byte) ([][]byte, e
 		Authority: h.authority, Region: s.Region, Template: old.Template, CSR: csr, FromCSR: true, Subject: h.leaf.Subject.CommonName,
 		Names: certificate.OfCertificate(h.leaf), Reserved: h.version.Identity, Validity: h.validity, Due: old.NotAfter,
 		ServerOnly: slices.Equal(h.leaf.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth})}
+	if last := h.departure.Validity(); last != 0 {
+		r.Validity, r.PreferredValidity = 0, last
+	}
 	if h.owner != nil {
 		r.Permit = func(g issuance.Granted) error {
 			return s.Issuance.CheckNodeNames(ctx, old.Tenant, h.owner, g.Names, g.CommonName)

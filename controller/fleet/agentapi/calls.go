@@ -6,6 +6,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
@@ -76,8 +78,14 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 			due = time.Time{}
 		}
 	}
+	departure, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (trust.Departure, error) {
+		return trust.DepartureOf(ctx, q, o.Cluster, s.Clock.Now())
+	})
+	if err != nil {
+		return nil, err
+	}
 	out, err := s.Issuer.Issue(ctx,
-		issuance.Request{RequestID: r.RequestId, Due: due, Actor: c.id.String(), Tenant: resource.Segment(o.Node, "tenants"),
+		issuance.Request{RequestID: r.RequestId, Due: due, PreferredValidity: departure.Validity(), Actor: c.id.String(), Tenant: resource.Segment(o.Node, "tenants"),
 			Authority: o.Authority,
 			Region:    o.Region, Template: fleet.TemplateNode, CSR: r.Csr, Names: names, Node: o.Node, Incarnation: o.Incarnation,
 			Store: o.Store, Claim: o.Claim, PeersOf: peers.SignerOf(o.Node, o.Store)})

@@ -189,6 +189,7 @@ func (s *api) describeOpenPorts(ctx context.Context, cluster string, p *plan.Pla
 
 func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	p.Add("agents make no more changes, join tokens are revoked, and its nodes get no more certificates")
+	p.Add("CSM creates no more roles or bundles there, and renews none")
 	p.Add("CSM no longer tries, repairs or reports any protection of the cluster")
 	if err := s.describeOpenPorts(ctx, c.Name, p); err != nil {
 		return err

@@ -2,6 +2,7 @@ package trust
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 // RegisterCommands registers the commands for external anchors, onboarding and release.
@@ -10,6 +11,8 @@ func RegisterCommands(r *state.Registry) {
 	state.Handle(r, applyRemoveExternalAnchor)
 	state.Handle(r, applyOnboardCluster)
 	state.Handle(r, applyReleaseCluster)
+	state.HandleSince(r, state.Release13, applyPrepareRelease)
+	r.Audit(&clusterv1.PrepareRelease{}, ReleasePrepared)
 }
 
 // JoinSchema is migration 510. Times are Unix milliseconds.

@@ -20,8 +20,8 @@ var suspendedOperations = slices.Concat(
 		approveRequest denyRequest approveApproval denyApproval cancelApproval cancelJob rekeyIssuer createTenantSilence
 		answerOrders retryOrders`),
 	// These take the tenant apart.
-	strings.Fields(`removeNode forgetNode releaseCluster forgetCluster removeAnchor removeCrossCertificate deleteApplication
-		deleteTenantChannel deleteTenantRole deleteReport deleteReportSchedule`),
+	strings.Fields(`removeNode forgetNode prepareClusterRelease releaseCluster handOverCluster forgetCluster removeAnchor
+		removeCrossCertificate deleteApplication deleteTenantChannel deleteTenantRole deleteReport deleteReportSchedule`),
 	// Their handlers need a role on the system.
 	strings.Fields(`resumeTenant deleteTenant setTenantQuota`),
 )

@@ -730,7 +730,9 @@ type InstanceFacts struct {
 	// What the other TLS ports of the node serve, the first to expire first. Older agents leave it out.
 	PortCertificates []*PortCertificate `protobuf:"bytes,190,rep,name=port_certificates,json=portCertificates,proto3" json:"port_certificates,omitempty"`
 	// Medusa's program or its configuration file is on the node. Older agents do not look.
-	HasMedusa     bool `protobuf:"varint,191,opt,name=has_medusa,json=hasMedusa,proto3" json:"has_medusa,omitempty"`
+	HasMedusa bool `protobuf:"varint,191,opt,name=has_medusa,json=hasMedusa,proto3" json:"has_medusa,omitempty"`
+	// What CSM leaves on the host. Empty until the agent has learned that its cluster is released.
+	KeptFiles     []*KeptFile `protobuf:"bytes,199,rep,name=kept_files,json=keptFiles,proto3" json:"kept_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -961,6 +963,67 @@ func (x *InstanceFacts) GetHasMedusa() bool {
 	return false
 }
 
+func (x *InstanceFacts) GetKeptFiles() []*KeptFile {
+	if x != nil {
+		return x.KeptFiles
+	}
+	return nil
+}
+
+// KeptFile is a file or folder that stays on the host of a released cluster.
+type KeptFile struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Path  string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	// store, jmx-logins, medusa, note or agent.
+	Purpose       string `protobuf:"bytes,2,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeptFile) Reset() {
+	*x = KeptFile{}
+	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeptFile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeptFile) ProtoMessage() {}
+
+func (x *KeptFile) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeptFile.ProtoReflect.Descriptor instead.
+func (*KeptFile) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *KeptFile) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *KeptFile) GetPurpose() string {
+	if x != nil {
+		return x.Purpose
+	}
+	return ""
+}
+
 // PortCertificate is the chain of a port that serves none of the node's stores.
 type PortCertificate struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -977,7 +1040,7 @@ type PortCertificate struct {
 
 func (x *PortCertificate) Reset() {
 	*x = PortCertificate{}
-	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	mi := &file_agent_v1_agent_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -989,7 +1052,7 @@ func (x *PortCertificate) String() string {
 func (*PortCertificate) ProtoMessage() {}
 
 func (x *PortCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[2]
+	mi := &file_agent_v1_agent_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1002,7 +1065,7 @@ func (x *PortCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortCertificate.ProtoReflect.Descriptor instead.
 func (*PortCertificate) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{2}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PortCertificate) GetPort() uint32 {
@@ -1049,7 +1112,7 @@ type ReloadFacts struct {
 
 func (x *ReloadFacts) Reset() {
 	*x = ReloadFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[3]
+	mi := &file_agent_v1_agent_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1124,7 @@ func (x *ReloadFacts) String() string {
 func (*ReloadFacts) ProtoMessage() {}
 
 func (x *ReloadFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[3]
+	mi := &file_agent_v1_agent_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1137,7 @@ func (x *ReloadFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadFacts.ProtoReflect.Descriptor instead.
 func (*ReloadFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{3}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReloadFacts) GetWay() string {
@@ -1143,7 +1206,7 @@ type LinkFacts struct {
 
 func (x *LinkFacts) Reset() {
 	*x = LinkFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[4]
+	mi := &file_agent_v1_agent_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1218,7 @@ func (x *LinkFacts) String() string {
 func (*LinkFacts) ProtoMessage() {}
 
 func (x *LinkFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[4]
+	mi := &file_agent_v1_agent_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1231,7 @@ func (x *LinkFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFacts.ProtoReflect.Descriptor instead.
 func (*LinkFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{4}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LinkFacts) GetUnseen() string {
@@ -1297,7 +1360,7 @@ type LinkOrders struct {
 
 func (x *LinkOrders) Reset() {
 	*x = LinkOrders{}
-	mi := &file_agent_v1_agent_proto_msgTypes[5]
+	mi := &file_agent_v1_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1309,7 +1372,7 @@ func (x *LinkOrders) String() string {
 func (*LinkOrders) ProtoMessage() {}
 
 func (x *LinkOrders) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[5]
+	mi := &file_agent_v1_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1322,7 +1385,7 @@ func (x *LinkOrders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkOrders.ProtoReflect.Descriptor instead.
 func (*LinkOrders) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{5}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *LinkOrders) GetMethod() LinkMethod {
@@ -1356,7 +1419,7 @@ type PeerGroup struct {
 
 func (x *PeerGroup) Reset() {
 	*x = PeerGroup{}
-	mi := &file_agent_v1_agent_proto_msgTypes[6]
+	mi := &file_agent_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1431,7 @@ func (x *PeerGroup) String() string {
 func (*PeerGroup) ProtoMessage() {}
 
 func (x *PeerGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[6]
+	mi := &file_agent_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1444,7 @@ func (x *PeerGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerGroup.ProtoReflect.Descriptor instead.
 func (*PeerGroup) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PeerGroup) GetAddresses() [][]byte {
@@ -1408,7 +1471,7 @@ type RingView struct {
 
 func (x *RingView) Reset() {
 	*x = RingView{}
-	mi := &file_agent_v1_agent_proto_msgTypes[7]
+	mi := &file_agent_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1420,7 +1483,7 @@ func (x *RingView) String() string {
 func (*RingView) ProtoMessage() {}
 
 func (x *RingView) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[7]
+	mi := &file_agent_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1433,7 +1496,7 @@ func (x *RingView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingView.ProtoReflect.Descriptor instead.
 func (*RingView) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RingView) GetSource() string {
@@ -1484,7 +1547,7 @@ type RingMember struct {
 
 func (x *RingMember) Reset() {
 	*x = RingMember{}
-	mi := &file_agent_v1_agent_proto_msgTypes[8]
+	mi := &file_agent_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1496,7 +1559,7 @@ func (x *RingMember) String() string {
 func (*RingMember) ProtoMessage() {}
 
 func (x *RingMember) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[8]
+	mi := &file_agent_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1509,7 +1572,7 @@ func (x *RingMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingMember.ProtoReflect.Descriptor instead.
 func (*RingMember) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RingMember) GetHostId() []byte {
@@ -1582,7 +1645,7 @@ type TLSSection struct {
 
 func (x *TLSSection) Reset() {
 	*x = TLSSection{}
-	mi := &file_agent_v1_agent_proto_msgTypes[9]
+	mi := &file_agent_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1594,7 +1657,7 @@ func (x *TLSSection) String() string {
 func (*TLSSection) ProtoMessage() {}
 
 func (x *TLSSection) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[9]
+	mi := &file_agent_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1607,7 +1670,7 @@ func (x *TLSSection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TLSSection.ProtoReflect.Descriptor instead.
 func (*TLSSection) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TLSSection) GetEnabled() bool {
@@ -1680,7 +1743,7 @@ type JMXFacts struct {
 
 func (x *JMXFacts) Reset() {
 	*x = JMXFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[10]
+	mi := &file_agent_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1692,7 +1755,7 @@ func (x *JMXFacts) String() string {
 func (*JMXFacts) ProtoMessage() {}
 
 func (x *JMXFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[10]
+	mi := &file_agent_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1705,7 +1768,7 @@ func (x *JMXFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JMXFacts.ProtoReflect.Descriptor instead.
 func (*JMXFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *JMXFacts) GetSeen() bool {
@@ -1804,7 +1867,7 @@ type ClientFacts struct {
 
 func (x *ClientFacts) Reset() {
 	*x = ClientFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[11]
+	mi := &file_agent_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1879,7 @@ func (x *ClientFacts) String() string {
 func (*ClientFacts) ProtoMessage() {}
 
 func (x *ClientFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[11]
+	mi := &file_agent_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +1892,7 @@ func (x *ClientFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientFacts.ProtoReflect.Descriptor instead.
 func (*ClientFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ClientFacts) GetUnseen() string {
@@ -1935,7 +1998,7 @@ type SeenLogins struct {
 
 func (x *SeenLogins) Reset() {
 	*x = SeenLogins{}
-	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1947,7 +2010,7 @@ func (x *SeenLogins) String() string {
 func (*SeenLogins) ProtoMessage() {}
 
 func (x *SeenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1960,7 +2023,7 @@ func (x *SeenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenLogins.ProtoReflect.Descriptor instead.
 func (*SeenLogins) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SeenLogins) GetRoles() []*SeenLogin {
@@ -1988,7 +2051,7 @@ type SeenLogin struct {
 
 func (x *SeenLogin) Reset() {
 	*x = SeenLogin{}
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2063,7 @@ func (x *SeenLogin) String() string {
 func (*SeenLogin) ProtoMessage() {}
 
 func (x *SeenLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2076,7 @@ func (x *SeenLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenLogin.ProtoReflect.Descriptor instead.
 func (*SeenLogin) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SeenLogin) GetRole() string {
@@ -2047,7 +2110,7 @@ type ClientHistory struct {
 
 func (x *ClientHistory) Reset() {
 	*x = ClientHistory{}
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2059,7 +2122,7 @@ func (x *ClientHistory) String() string {
 func (*ClientHistory) ProtoMessage() {}
 
 func (x *ClientHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2072,7 +2135,7 @@ func (x *ClientHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientHistory.ProtoReflect.Descriptor instead.
 func (*ClientHistory) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ClientHistory) GetClients() []*BriefClient {
@@ -2116,7 +2179,7 @@ type BriefClient struct {
 
 func (x *BriefClient) Reset() {
 	*x = BriefClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2128,7 +2191,7 @@ func (x *BriefClient) String() string {
 func (*BriefClient) ProtoMessage() {}
 
 func (x *BriefClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2141,7 +2204,7 @@ func (x *BriefClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BriefClient.ProtoReflect.Descriptor instead.
 func (*BriefClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BriefClient) GetAddress() []byte {
@@ -2171,7 +2234,7 @@ type SeenTool struct {
 
 func (x *SeenTool) Reset() {
 	*x = SeenTool{}
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2183,7 +2246,7 @@ func (x *SeenTool) String() string {
 func (*SeenTool) ProtoMessage() {}
 
 func (x *SeenTool) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2196,7 +2259,7 @@ func (x *SeenTool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenTool.ProtoReflect.Descriptor instead.
 func (*SeenTool) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SeenTool) GetName() string {
@@ -2235,7 +2298,7 @@ type SeenClient struct {
 
 func (x *SeenClient) Reset() {
 	*x = SeenClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2247,7 +2310,7 @@ func (x *SeenClient) String() string {
 func (*SeenClient) ProtoMessage() {}
 
 func (x *SeenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2260,7 +2323,7 @@ func (x *SeenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenClient.ProtoReflect.Descriptor instead.
 func (*SeenClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SeenClient) GetAddress() []byte {
@@ -2349,7 +2412,7 @@ type HealthFacts struct {
 
 func (x *HealthFacts) Reset() {
 	*x = HealthFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2361,7 +2424,7 @@ func (x *HealthFacts) String() string {
 func (*HealthFacts) ProtoMessage() {}
 
 func (x *HealthFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2374,7 +2437,7 @@ func (x *HealthFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthFacts.ProtoReflect.Descriptor instead.
 func (*HealthFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HealthFacts) GetTime() *timestamppb.Timestamp {
@@ -2474,7 +2537,7 @@ type Hints struct {
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2549,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2562,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Hints) GetHostIds() [][]byte {
@@ -2534,7 +2597,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2546,7 +2609,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2559,7 +2622,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Placement) GetReplicas() uint32 {
@@ -2605,7 +2668,7 @@ type RangeProbe struct {
 
 func (x *RangeProbe) Reset() {
 	*x = RangeProbe{}
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2617,7 +2680,7 @@ func (x *RangeProbe) String() string {
 func (*RangeProbe) ProtoMessage() {}
 
 func (x *RangeProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2630,7 +2693,7 @@ func (x *RangeProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeProbe.ProtoReflect.Descriptor instead.
 func (*RangeProbe) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RangeProbe) GetHostId() []byte {
@@ -2682,7 +2745,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2694,7 +2757,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2707,7 +2770,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ProbeAnswer) GetConsistency() string {
@@ -2745,7 +2808,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2757,7 +2820,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2770,7 +2833,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Work) GetKind() string {
@@ -2806,7 +2869,7 @@ type PlaintextClient struct {
 
 func (x *PlaintextClient) Reset() {
 	*x = PlaintextClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2818,7 +2881,7 @@ func (x *PlaintextClient) String() string {
 func (*PlaintextClient) ProtoMessage() {}
 
 func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2831,7 +2894,7 @@ func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaintextClient.ProtoReflect.Descriptor instead.
 func (*PlaintextClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PlaintextClient) GetAddress() string {
@@ -2876,7 +2939,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2888,7 +2951,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2901,7 +2964,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Finding) GetCode() string {
@@ -2965,7 +3028,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2977,7 +3040,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2990,7 +3053,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Port) GetKind() PortKind {
@@ -3055,7 +3118,7 @@ type StoreFacts struct {
 
 func (x *StoreFacts) Reset() {
 	*x = StoreFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3067,7 +3130,7 @@ func (x *StoreFacts) String() string {
 func (*StoreFacts) ProtoMessage() {}
 
 func (x *StoreFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3080,7 +3143,7 @@ func (x *StoreFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreFacts.ProtoReflect.Descriptor instead.
 func (*StoreFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StoreFacts) GetStore() string {
@@ -3252,7 +3315,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3264,7 +3327,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3277,7 +3340,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JoinRequest) GetMethod() string {
@@ -3375,7 +3438,7 @@ type Possession struct {
 
 func (x *Possession) Reset() {
 	*x = Possession{}
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3387,7 +3450,7 @@ func (x *Possession) String() string {
 func (*Possession) ProtoMessage() {}
 
 func (x *Possession) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3400,7 +3463,7 @@ func (x *Possession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Possession.ProtoReflect.Descriptor instead.
 func (*Possession) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Possession) GetChain() [][]byte {
@@ -3435,7 +3498,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3447,7 +3510,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3460,7 +3523,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JoinResponse) GetNode() string {
@@ -3515,7 +3578,7 @@ type RenewIdentityRequest struct {
 
 func (x *RenewIdentityRequest) Reset() {
 	*x = RenewIdentityRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3527,7 +3590,7 @@ func (x *RenewIdentityRequest) String() string {
 func (*RenewIdentityRequest) ProtoMessage() {}
 
 func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3540,7 +3603,7 @@ func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityRequest.ProtoReflect.Descriptor instead.
 func (*RenewIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RenewIdentityRequest) GetCsr() []byte {
@@ -3561,7 +3624,7 @@ type RenewIdentityResponse struct {
 
 func (x *RenewIdentityResponse) Reset() {
 	*x = RenewIdentityResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3573,7 +3636,7 @@ func (x *RenewIdentityResponse) String() string {
 func (*RenewIdentityResponse) ProtoMessage() {}
 
 func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3586,7 +3649,7 @@ func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityResponse.ProtoReflect.Descriptor instead.
 func (*RenewIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RenewIdentityResponse) GetChain() [][]byte {
@@ -3617,7 +3680,7 @@ type SyncRequest struct {
 
 func (x *SyncRequest) Reset() {
 	*x = SyncRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3692,7 @@ func (x *SyncRequest) String() string {
 func (*SyncRequest) ProtoMessage() {}
 
 func (x *SyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3705,7 @@ func (x *SyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRequest.ProtoReflect.Descriptor instead.
 func (*SyncRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SyncRequest) GetMessage() isSyncRequest_Message {
@@ -3704,7 +3767,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3716,7 +3779,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3729,7 +3792,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Hello) GetAgent() *AgentFacts {
@@ -3795,7 +3858,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3807,7 +3870,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3820,7 +3883,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Report) GetAgent() *AgentFacts {
@@ -3890,7 +3953,7 @@ type SyncResponse struct {
 
 func (x *SyncResponse) Reset() {
 	*x = SyncResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3902,7 +3965,7 @@ func (x *SyncResponse) String() string {
 func (*SyncResponse) ProtoMessage() {}
 
 func (x *SyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3915,7 +3978,7 @@ func (x *SyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncResponse.ProtoReflect.Descriptor instead.
 func (*SyncResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SyncResponse) GetMessage() isSyncResponse_Message {
@@ -4064,7 +4127,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4076,7 +4139,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4089,7 +4152,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Target) GetNode() string {
@@ -4241,7 +4304,7 @@ type Frozen struct {
 
 func (x *Frozen) Reset() {
 	*x = Frozen{}
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4253,7 +4316,7 @@ func (x *Frozen) String() string {
 func (*Frozen) ProtoMessage() {}
 
 func (x *Frozen) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4266,7 +4329,7 @@ func (x *Frozen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frozen.ProtoReflect.Descriptor instead.
 func (*Frozen) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Frozen) GetActive() bool {
@@ -4347,7 +4410,7 @@ type StoreTarget struct {
 
 func (x *StoreTarget) Reset() {
 	*x = StoreTarget{}
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4359,7 +4422,7 @@ func (x *StoreTarget) String() string {
 func (*StoreTarget) ProtoMessage() {}
 
 func (x *StoreTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4372,7 +4435,7 @@ func (x *StoreTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreTarget.ProtoReflect.Descriptor instead.
 func (*StoreTarget) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *StoreTarget) GetStore() string {
@@ -4492,7 +4555,7 @@ type Names struct {
 
 func (x *Names) Reset() {
 	*x = Names{}
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4504,7 +4567,7 @@ func (x *Names) String() string {
 func (*Names) ProtoMessage() {}
 
 func (x *Names) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4517,7 +4580,7 @@ func (x *Names) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Names.ProtoReflect.Descriptor instead.
 func (*Names) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Names) GetDns() []string {
@@ -4570,7 +4633,7 @@ type Control struct {
 
 func (x *Control) Reset() {
 	*x = Control{}
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4582,7 +4645,7 @@ func (x *Control) String() string {
 func (*Control) ProtoMessage() {}
 
 func (x *Control) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4595,7 +4658,7 @@ func (x *Control) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Control.ProtoReflect.Descriptor instead.
 func (*Control) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Control) GetSuspended() bool {
@@ -4696,7 +4759,7 @@ type ClaimMoveRequest struct {
 
 func (x *ClaimMoveRequest) Reset() {
 	*x = ClaimMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4708,7 +4771,7 @@ func (x *ClaimMoveRequest) String() string {
 func (*ClaimMoveRequest) ProtoMessage() {}
 
 func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4721,7 +4784,7 @@ func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveRequest.ProtoReflect.Descriptor instead.
 func (*ClaimMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ClaimMoveRequest) GetNode() string {
@@ -4802,7 +4865,7 @@ type ClaimMoveResponse struct {
 
 func (x *ClaimMoveResponse) Reset() {
 	*x = ClaimMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4814,7 +4877,7 @@ func (x *ClaimMoveResponse) String() string {
 func (*ClaimMoveResponse) ProtoMessage() {}
 
 func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +4890,7 @@ func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveResponse.ProtoReflect.Descriptor instead.
 func (*ClaimMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ClaimMoveResponse) GetClaim() string {
@@ -4873,7 +4936,7 @@ type IssueCertificateRequest struct {
 
 func (x *IssueCertificateRequest) Reset() {
 	*x = IssueCertificateRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4885,7 +4948,7 @@ func (x *IssueCertificateRequest) String() string {
 func (*IssueCertificateRequest) ProtoMessage() {}
 
 func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4898,7 +4961,7 @@ func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateRequest.ProtoReflect.Descriptor instead.
 func (*IssueCertificateRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *IssueCertificateRequest) GetClaim() string {
@@ -4953,7 +5016,7 @@ type IssueCertificateResponse struct {
 
 func (x *IssueCertificateResponse) Reset() {
 	*x = IssueCertificateResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4965,7 +5028,7 @@ func (x *IssueCertificateResponse) String() string {
 func (*IssueCertificateResponse) ProtoMessage() {}
 
 func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4978,7 +5041,7 @@ func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateResponse.ProtoReflect.Descriptor instead.
 func (*IssueCertificateResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *IssueCertificateResponse) GetChain() [][]byte {
@@ -5022,7 +5085,7 @@ type RequestProofsRequest struct {
 
 func (x *RequestProofsRequest) Reset() {
 	*x = RequestProofsRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5034,7 +5097,7 @@ func (x *RequestProofsRequest) String() string {
 func (*RequestProofsRequest) ProtoMessage() {}
 
 func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5047,7 +5110,7 @@ func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsRequest.ProtoReflect.Descriptor instead.
 func (*RequestProofsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RequestProofsRequest) GetClaim() string {
@@ -5091,7 +5154,7 @@ type RequestProofsResponse struct {
 
 func (x *RequestProofsResponse) Reset() {
 	*x = RequestProofsResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5103,7 +5166,7 @@ func (x *RequestProofsResponse) String() string {
 func (*RequestProofsResponse) ProtoMessage() {}
 
 func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5116,7 +5179,7 @@ func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsResponse.ProtoReflect.Descriptor instead.
 func (*RequestProofsResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RequestProofsResponse) GetTasks() []string {
@@ -5154,7 +5217,7 @@ type ProofTask struct {
 
 func (x *ProofTask) Reset() {
 	*x = ProofTask{}
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5166,7 +5229,7 @@ func (x *ProofTask) String() string {
 func (*ProofTask) ProtoMessage() {}
 
 func (x *ProofTask) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5179,7 +5242,7 @@ func (x *ProofTask) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofTask.ProtoReflect.Descriptor instead.
 func (*ProofTask) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ProofTask) GetTask() string {
@@ -5247,7 +5310,7 @@ type ListLocalPeersRequest struct {
 
 func (x *ListLocalPeersRequest) Reset() {
 	*x = ListLocalPeersRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5259,7 +5322,7 @@ func (x *ListLocalPeersRequest) String() string {
 func (*ListLocalPeersRequest) ProtoMessage() {}
 
 func (x *ListLocalPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5272,7 +5335,7 @@ func (x *ListLocalPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLocalPeersRequest.ProtoReflect.Descriptor instead.
 func (*ListLocalPeersRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
 }
 
 // ListLocalPeersResponse has the nodes whose agents have reported their addresses.
@@ -5285,7 +5348,7 @@ type ListLocalPeersResponse struct {
 
 func (x *ListLocalPeersResponse) Reset() {
 	*x = ListLocalPeersResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5297,7 +5360,7 @@ func (x *ListLocalPeersResponse) String() string {
 func (*ListLocalPeersResponse) ProtoMessage() {}
 
 func (x *ListLocalPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5310,7 +5373,7 @@ func (x *ListLocalPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLocalPeersResponse.ProtoReflect.Descriptor instead.
 func (*ListLocalPeersResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListLocalPeersResponse) GetPeers() []*LocalPeer {
@@ -5332,7 +5395,7 @@ type LocalPeer struct {
 
 func (x *LocalPeer) Reset() {
 	*x = LocalPeer{}
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5344,7 +5407,7 @@ func (x *LocalPeer) String() string {
 func (*LocalPeer) ProtoMessage() {}
 
 func (x *LocalPeer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5357,7 +5420,7 @@ func (x *LocalPeer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalPeer.ProtoReflect.Descriptor instead.
 func (*LocalPeer) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *LocalPeer) GetBroadcastAddress() string {
@@ -5393,7 +5456,7 @@ type IssueProbeRequest struct {
 
 func (x *IssueProbeRequest) Reset() {
 	*x = IssueProbeRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5405,7 +5468,7 @@ func (x *IssueProbeRequest) String() string {
 func (*IssueProbeRequest) ProtoMessage() {}
 
 func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[52]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5418,7 +5481,7 @@ func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeRequest.ProtoReflect.Descriptor instead.
 func (*IssueProbeRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *IssueProbeRequest) GetTask() string {
@@ -5446,7 +5509,7 @@ type IssueProbeResponse struct {
 
 func (x *IssueProbeResponse) Reset() {
 	*x = IssueProbeResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5458,7 +5521,7 @@ func (x *IssueProbeResponse) String() string {
 func (*IssueProbeResponse) ProtoMessage() {}
 
 func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[53]
+	mi := &file_agent_v1_agent_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5471,7 +5534,7 @@ func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeResponse.ProtoReflect.Descriptor instead.
 func (*IssueProbeResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *IssueProbeResponse) GetChain() [][]byte {
@@ -5506,7 +5569,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_agent_v1_agent_proto_msgTypes[54]
+	mi := &file_agent_v1_agent_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5518,7 +5581,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[54]
+	mi := &file_agent_v1_agent_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5531,7 +5594,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{54}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Proof) GetPort() *Port {
@@ -5622,7 +5685,7 @@ type ReportProofRequest struct {
 
 func (x *ReportProofRequest) Reset() {
 	*x = ReportProofRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[55]
+	mi := &file_agent_v1_agent_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5634,7 +5697,7 @@ func (x *ReportProofRequest) String() string {
 func (*ReportProofRequest) ProtoMessage() {}
 
 func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[55]
+	mi := &file_agent_v1_agent_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5647,7 +5710,7 @@ func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofRequest.ProtoReflect.Descriptor instead.
 func (*ReportProofRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{55}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ReportProofRequest) GetTask() string {
@@ -5673,7 +5736,7 @@ type ReportProofResponse struct {
 
 func (x *ReportProofResponse) Reset() {
 	*x = ReportProofResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[56]
+	mi := &file_agent_v1_agent_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5685,7 +5748,7 @@ func (x *ReportProofResponse) String() string {
 func (*ReportProofResponse) ProtoMessage() {}
 
 func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[56]
+	mi := &file_agent_v1_agent_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5698,7 +5761,7 @@ func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofResponse.ProtoReflect.Descriptor instead.
 func (*ReportProofResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{56}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{57}
 }
 
 // ProofResult tells the node what a neighbour saw.
@@ -5712,7 +5775,7 @@ type ProofResult struct {
 
 func (x *ProofResult) Reset() {
 	*x = ProofResult{}
-	mi := &file_agent_v1_agent_proto_msgTypes[57]
+	mi := &file_agent_v1_agent_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5724,7 +5787,7 @@ func (x *ProofResult) String() string {
 func (*ProofResult) ProtoMessage() {}
 
 func (x *ProofResult) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[57]
+	mi := &file_agent_v1_agent_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5737,7 +5800,7 @@ func (x *ProofResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofResult.ProtoReflect.Descriptor instead.
 func (*ProofResult) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{57}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ProofResult) GetTask() string {
@@ -5774,7 +5837,7 @@ type ReportMoveRequest struct {
 
 func (x *ReportMoveRequest) Reset() {
 	*x = ReportMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[58]
+	mi := &file_agent_v1_agent_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5786,7 +5849,7 @@ func (x *ReportMoveRequest) String() string {
 func (*ReportMoveRequest) ProtoMessage() {}
 
 func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[58]
+	mi := &file_agent_v1_agent_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5799,7 +5862,7 @@ func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveRequest.ProtoReflect.Descriptor instead.
 func (*ReportMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{58}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReportMoveRequest) GetClaim() string {
@@ -5877,7 +5940,7 @@ type MoveStep struct {
 
 func (x *MoveStep) Reset() {
 	*x = MoveStep{}
-	mi := &file_agent_v1_agent_proto_msgTypes[59]
+	mi := &file_agent_v1_agent_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5889,7 +5952,7 @@ func (x *MoveStep) String() string {
 func (*MoveStep) ProtoMessage() {}
 
 func (x *MoveStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[59]
+	mi := &file_agent_v1_agent_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5902,7 +5965,7 @@ func (x *MoveStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveStep.ProtoReflect.Descriptor instead.
 func (*MoveStep) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{59}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MoveStep) GetName() string {
@@ -5935,7 +5998,7 @@ type ReportMoveResponse struct {
 
 func (x *ReportMoveResponse) Reset() {
 	*x = ReportMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[60]
+	mi := &file_agent_v1_agent_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5947,7 +6010,7 @@ func (x *ReportMoveResponse) String() string {
 func (*ReportMoveResponse) ProtoMessage() {}
 
 func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[60]
+	mi := &file_agent_v1_agent_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5960,7 +6023,7 @@ func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveResponse.ProtoReflect.Descriptor instead.
 func (*ReportMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{60}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{61}
 }
 
 // ReportInventoryRequest is everything the node's scan sees now.
@@ -5973,7 +6036,7 @@ type ReportInventoryRequest struct {
 
 func (x *ReportInventoryRequest) Reset() {
 	*x = ReportInventoryRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[61]
+	mi := &file_agent_v1_agent_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5985,7 +6048,7 @@ func (x *ReportInventoryRequest) String() string {
 func (*ReportInventoryRequest) ProtoMessage() {}
 
 func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[61]
+	mi := &file_agent_v1_agent_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5998,7 +6061,7 @@ func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryRequest.ProtoReflect.Descriptor instead.
 func (*ReportInventoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{61}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ReportInventoryRequest) GetFound() []*FoundCertificate {
@@ -6026,7 +6089,7 @@ type FoundCertificate struct {
 
 func (x *FoundCertificate) Reset() {
 	*x = FoundCertificate{}
-	mi := &file_agent_v1_agent_proto_msgTypes[62]
+	mi := &file_agent_v1_agent_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6038,7 +6101,7 @@ func (x *FoundCertificate) String() string {
 func (*FoundCertificate) ProtoMessage() {}
 
 func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[62]
+	mi := &file_agent_v1_agent_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6051,7 +6114,7 @@ func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundCertificate.ProtoReflect.Descriptor instead.
 func (*FoundCertificate) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{62}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FoundCertificate) GetDer() []byte {
@@ -6112,7 +6175,7 @@ type ReportInventoryResponse struct {
 
 func (x *ReportInventoryResponse) Reset() {
 	*x = ReportInventoryResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[63]
+	mi := &file_agent_v1_agent_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6124,7 +6187,7 @@ func (x *ReportInventoryResponse) String() string {
 func (*ReportInventoryResponse) ProtoMessage() {}
 
 func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[63]
+	mi := &file_agent_v1_agent_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6137,7 +6200,7 @@ func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryResponse.ProtoReflect.Descriptor instead.
 func (*ReportInventoryResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{63}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{64}
 }
 
 var File_agent_v1_agent_proto protoreflect.FileDescriptor
@@ -6156,7 +6219,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x04mode\x18\a \x01(\x0e2\x12.csm.agent.v1.ModeR\x04mode\x120\n" +
 	"\x05clock\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x05clock\x12\x1b\n" +
 	"\x04hold\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x04hold\x127\n" +
-	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\xbd\n" +
+	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\xfd\n" +
 	"\n" +
 	"\rInstanceFacts\x12*\n" +
 	"\fcluster_name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\vclusterName\x12\x1f\n" +
@@ -6193,7 +6256,12 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vobservation\x18o \x01(\v2\x19.csm.agent.v1.ObservationR\vobservation\x12S\n" +
 	"\x11port_certificates\x18\xbe\x01 \x03(\v2\x1d.csm.agent.v1.PortCertificateB\x06\xea\xe0\x18\x02\x10\bR\x10portCertificates\x12\x1e\n" +
 	"\n" +
-	"has_medusa\x18\xbf\x01 \x01(\bR\thasMedusa\"\xbb\x01\n" +
+	"has_medusa\x18\xbf\x01 \x01(\bR\thasMedusa\x12>\n" +
+	"\n" +
+	"kept_files\x18\xc7\x01 \x03(\v2\x16.csm.agent.v1.KeptFileB\x06\xea\xe0\x18\x02\x10dR\tkeptFiles\"I\n" +
+	"\bKeptFile\x12\x1b\n" +
+	"\x04path\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80 R\x04path\x12 \n" +
+	"\apurpose\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\apurpose\"\xbb\x01\n" +
 	"\x0fPortCertificate\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\rR\x04port\x12 \n" +
 	"\aservice\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b R\aservice\x129\n" +
@@ -6744,7 +6812,7 @@ func file_agent_v1_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
+var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_agent_v1_agent_proto_goTypes = []any{
 	(Mode)(0),                            // 0: csm.agent.v1.Mode
 	(StoreFormat)(0),                     // 1: csm.agent.v1.StoreFormat
@@ -6757,245 +6825,247 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(MoveOutcome)(0),                     // 8: csm.agent.v1.MoveOutcome
 	(*AgentFacts)(nil),                   // 9: csm.agent.v1.AgentFacts
 	(*InstanceFacts)(nil),                // 10: csm.agent.v1.InstanceFacts
-	(*PortCertificate)(nil),              // 11: csm.agent.v1.PortCertificate
-	(*ReloadFacts)(nil),                  // 12: csm.agent.v1.ReloadFacts
-	(*LinkFacts)(nil),                    // 13: csm.agent.v1.LinkFacts
-	(*LinkOrders)(nil),                   // 14: csm.agent.v1.LinkOrders
-	(*PeerGroup)(nil),                    // 15: csm.agent.v1.PeerGroup
-	(*RingView)(nil),                     // 16: csm.agent.v1.RingView
-	(*RingMember)(nil),                   // 17: csm.agent.v1.RingMember
-	(*TLSSection)(nil),                   // 18: csm.agent.v1.TLSSection
-	(*JMXFacts)(nil),                     // 19: csm.agent.v1.JMXFacts
-	(*ClientFacts)(nil),                  // 20: csm.agent.v1.ClientFacts
-	(*SeenLogins)(nil),                   // 21: csm.agent.v1.SeenLogins
-	(*SeenLogin)(nil),                    // 22: csm.agent.v1.SeenLogin
-	(*ClientHistory)(nil),                // 23: csm.agent.v1.ClientHistory
-	(*BriefClient)(nil),                  // 24: csm.agent.v1.BriefClient
-	(*SeenTool)(nil),                     // 25: csm.agent.v1.SeenTool
-	(*SeenClient)(nil),                   // 26: csm.agent.v1.SeenClient
-	(*HealthFacts)(nil),                  // 27: csm.agent.v1.HealthFacts
-	(*Hints)(nil),                        // 28: csm.agent.v1.Hints
-	(*Placement)(nil),                    // 29: csm.agent.v1.Placement
-	(*RangeProbe)(nil),                   // 30: csm.agent.v1.RangeProbe
-	(*ProbeAnswer)(nil),                  // 31: csm.agent.v1.ProbeAnswer
-	(*Work)(nil),                         // 32: csm.agent.v1.Work
-	(*PlaintextClient)(nil),              // 33: csm.agent.v1.PlaintextClient
-	(*Finding)(nil),                      // 34: csm.agent.v1.Finding
-	(*Port)(nil),                         // 35: csm.agent.v1.Port
-	(*StoreFacts)(nil),                   // 36: csm.agent.v1.StoreFacts
-	(*JoinRequest)(nil),                  // 37: csm.agent.v1.JoinRequest
-	(*Possession)(nil),                   // 38: csm.agent.v1.Possession
-	(*JoinResponse)(nil),                 // 39: csm.agent.v1.JoinResponse
-	(*RenewIdentityRequest)(nil),         // 40: csm.agent.v1.RenewIdentityRequest
-	(*RenewIdentityResponse)(nil),        // 41: csm.agent.v1.RenewIdentityResponse
-	(*SyncRequest)(nil),                  // 42: csm.agent.v1.SyncRequest
-	(*Hello)(nil),                        // 43: csm.agent.v1.Hello
-	(*Report)(nil),                       // 44: csm.agent.v1.Report
-	(*SyncResponse)(nil),                 // 45: csm.agent.v1.SyncResponse
-	(*Target)(nil),                       // 46: csm.agent.v1.Target
-	(*Frozen)(nil),                       // 47: csm.agent.v1.Frozen
-	(*StoreTarget)(nil),                  // 48: csm.agent.v1.StoreTarget
-	(*Names)(nil),                        // 49: csm.agent.v1.Names
-	(*Control)(nil),                      // 50: csm.agent.v1.Control
-	(*ClaimMoveRequest)(nil),             // 51: csm.agent.v1.ClaimMoveRequest
-	(*ClaimMoveResponse)(nil),            // 52: csm.agent.v1.ClaimMoveResponse
-	(*IssueCertificateRequest)(nil),      // 53: csm.agent.v1.IssueCertificateRequest
-	(*IssueCertificateResponse)(nil),     // 54: csm.agent.v1.IssueCertificateResponse
-	(*RequestProofsRequest)(nil),         // 55: csm.agent.v1.RequestProofsRequest
-	(*RequestProofsResponse)(nil),        // 56: csm.agent.v1.RequestProofsResponse
-	(*ProofTask)(nil),                    // 57: csm.agent.v1.ProofTask
-	(*ListLocalPeersRequest)(nil),        // 58: csm.agent.v1.ListLocalPeersRequest
-	(*ListLocalPeersResponse)(nil),       // 59: csm.agent.v1.ListLocalPeersResponse
-	(*LocalPeer)(nil),                    // 60: csm.agent.v1.LocalPeer
-	(*IssueProbeRequest)(nil),            // 61: csm.agent.v1.IssueProbeRequest
-	(*IssueProbeResponse)(nil),           // 62: csm.agent.v1.IssueProbeResponse
-	(*Proof)(nil),                        // 63: csm.agent.v1.Proof
-	(*ReportProofRequest)(nil),           // 64: csm.agent.v1.ReportProofRequest
-	(*ReportProofResponse)(nil),          // 65: csm.agent.v1.ReportProofResponse
-	(*ProofResult)(nil),                  // 66: csm.agent.v1.ProofResult
-	(*ReportMoveRequest)(nil),            // 67: csm.agent.v1.ReportMoveRequest
-	(*MoveStep)(nil),                     // 68: csm.agent.v1.MoveStep
-	(*ReportMoveResponse)(nil),           // 69: csm.agent.v1.ReportMoveResponse
-	(*ReportInventoryRequest)(nil),       // 70: csm.agent.v1.ReportInventoryRequest
-	(*FoundCertificate)(nil),             // 71: csm.agent.v1.FoundCertificate
-	(*ReportInventoryResponse)(nil),      // 72: csm.agent.v1.ReportInventoryResponse
-	(*timestamppb.Timestamp)(nil),        // 73: google.protobuf.Timestamp
-	(*ControllerChoice)(nil),             // 74: csm.agent.v1.ControllerChoice
-	(*MigrationFacts)(nil),               // 75: csm.agent.v1.MigrationFacts
-	(*Observation)(nil),                  // 76: csm.agent.v1.Observation
-	(*durationpb.Duration)(nil),          // 77: google.protobuf.Duration
-	(*Keyspaces)(nil),                    // 78: csm.agent.v1.Keyspaces
-	(*OtherCA)(nil),                      // 79: csm.agent.v1.OtherCA
-	(*Controllers)(nil),                  // 80: csm.agent.v1.Controllers
-	(*RelayTask)(nil),                    // 81: csm.agent.v1.RelayTask
-	(*MigrationTarget)(nil),              // 82: csm.agent.v1.MigrationTarget
-	(*UsageTarget)(nil),                  // 83: csm.agent.v1.UsageTarget
-	(*ProtectionTarget)(nil),             // 84: csm.agent.v1.ProtectionTarget
-	(*Signing)(nil),                      // 85: csm.agent.v1.Signing
-	(*PlaceOrderRequest)(nil),            // 86: csm.agent.v1.PlaceOrderRequest
-	(*ReportSecurityEventsRequest)(nil),  // 87: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 88: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 89: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 90: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 91: csm.agent.v1.GetRingLoginRequest
-	(*GetMedusaFilesRequest)(nil),        // 92: csm.agent.v1.GetMedusaFilesRequest
-	(*RelayCQLRequest)(nil),              // 93: csm.agent.v1.RelayCQLRequest
-	(*PlaceOrderResponse)(nil),           // 94: csm.agent.v1.PlaceOrderResponse
-	(*ReportSecurityEventsResponse)(nil), // 95: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 96: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 97: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 98: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 99: csm.agent.v1.GetRingLoginResponse
-	(*GetMedusaFilesResponse)(nil),       // 100: csm.agent.v1.GetMedusaFilesResponse
-	(*RelayCQLResponse)(nil),             // 101: csm.agent.v1.RelayCQLResponse
+	(*KeptFile)(nil),                     // 11: csm.agent.v1.KeptFile
+	(*PortCertificate)(nil),              // 12: csm.agent.v1.PortCertificate
+	(*ReloadFacts)(nil),                  // 13: csm.agent.v1.ReloadFacts
+	(*LinkFacts)(nil),                    // 14: csm.agent.v1.LinkFacts
+	(*LinkOrders)(nil),                   // 15: csm.agent.v1.LinkOrders
+	(*PeerGroup)(nil),                    // 16: csm.agent.v1.PeerGroup
+	(*RingView)(nil),                     // 17: csm.agent.v1.RingView
+	(*RingMember)(nil),                   // 18: csm.agent.v1.RingMember
+	(*TLSSection)(nil),                   // 19: csm.agent.v1.TLSSection
+	(*JMXFacts)(nil),                     // 20: csm.agent.v1.JMXFacts
+	(*ClientFacts)(nil),                  // 21: csm.agent.v1.ClientFacts
+	(*SeenLogins)(nil),                   // 22: csm.agent.v1.SeenLogins
+	(*SeenLogin)(nil),                    // 23: csm.agent.v1.SeenLogin
+	(*ClientHistory)(nil),                // 24: csm.agent.v1.ClientHistory
+	(*BriefClient)(nil),                  // 25: csm.agent.v1.BriefClient
+	(*SeenTool)(nil),                     // 26: csm.agent.v1.SeenTool
+	(*SeenClient)(nil),                   // 27: csm.agent.v1.SeenClient
+	(*HealthFacts)(nil),                  // 28: csm.agent.v1.HealthFacts
+	(*Hints)(nil),                        // 29: csm.agent.v1.Hints
+	(*Placement)(nil),                    // 30: csm.agent.v1.Placement
+	(*RangeProbe)(nil),                   // 31: csm.agent.v1.RangeProbe
+	(*ProbeAnswer)(nil),                  // 32: csm.agent.v1.ProbeAnswer
+	(*Work)(nil),                         // 33: csm.agent.v1.Work
+	(*PlaintextClient)(nil),              // 34: csm.agent.v1.PlaintextClient
+	(*Finding)(nil),                      // 35: csm.agent.v1.Finding
+	(*Port)(nil),                         // 36: csm.agent.v1.Port
+	(*StoreFacts)(nil),                   // 37: csm.agent.v1.StoreFacts
+	(*JoinRequest)(nil),                  // 38: csm.agent.v1.JoinRequest
+	(*Possession)(nil),                   // 39: csm.agent.v1.Possession
+	(*JoinResponse)(nil),                 // 40: csm.agent.v1.JoinResponse
+	(*RenewIdentityRequest)(nil),         // 41: csm.agent.v1.RenewIdentityRequest
+	(*RenewIdentityResponse)(nil),        // 42: csm.agent.v1.RenewIdentityResponse
+	(*SyncRequest)(nil),                  // 43: csm.agent.v1.SyncRequest
+	(*Hello)(nil),                        // 44: csm.agent.v1.Hello
+	(*Report)(nil),                       // 45: csm.agent.v1.Report
+	(*SyncResponse)(nil),                 // 46: csm.agent.v1.SyncResponse
+	(*Target)(nil),                       // 47: csm.agent.v1.Target
+	(*Frozen)(nil),                       // 48: csm.agent.v1.Frozen
+	(*StoreTarget)(nil),                  // 49: csm.agent.v1.StoreTarget
+	(*Names)(nil),                        // 50: csm.agent.v1.Names
+	(*Control)(nil),                      // 51: csm.agent.v1.Control
+	(*ClaimMoveRequest)(nil),             // 52: csm.agent.v1.ClaimMoveRequest
+	(*ClaimMoveResponse)(nil),            // 53: csm.agent.v1.ClaimMoveResponse
+	(*IssueCertificateRequest)(nil),      // 54: csm.agent.v1.IssueCertificateRequest
+	(*IssueCertificateResponse)(nil),     // 55: csm.agent.v1.IssueCertificateResponse
+	(*RequestProofsRequest)(nil),         // 56: csm.agent.v1.RequestProofsRequest
+	(*RequestProofsResponse)(nil),        // 57: csm.agent.v1.RequestProofsResponse
+	(*ProofTask)(nil),                    // 58: csm.agent.v1.ProofTask
+	(*ListLocalPeersRequest)(nil),        // 59: csm.agent.v1.ListLocalPeersRequest
+	(*ListLocalPeersResponse)(nil),       // 60: csm.agent.v1.ListLocalPeersResponse
+	(*LocalPeer)(nil),                    // 61: csm.agent.v1.LocalPeer
+	(*IssueProbeRequest)(nil),            // 62: csm.agent.v1.IssueProbeRequest
+	(*IssueProbeResponse)(nil),           // 63: csm.agent.v1.IssueProbeResponse
+	(*Proof)(nil),                        // 64: csm.agent.v1.Proof
+	(*ReportProofRequest)(nil),           // 65: csm.agent.v1.ReportProofRequest
+	(*ReportProofResponse)(nil),          // 66: csm.agent.v1.ReportProofResponse
+	(*ProofResult)(nil),                  // 67: csm.agent.v1.ProofResult
+	(*ReportMoveRequest)(nil),            // 68: csm.agent.v1.ReportMoveRequest
+	(*MoveStep)(nil),                     // 69: csm.agent.v1.MoveStep
+	(*ReportMoveResponse)(nil),           // 70: csm.agent.v1.ReportMoveResponse
+	(*ReportInventoryRequest)(nil),       // 71: csm.agent.v1.ReportInventoryRequest
+	(*FoundCertificate)(nil),             // 72: csm.agent.v1.FoundCertificate
+	(*ReportInventoryResponse)(nil),      // 73: csm.agent.v1.ReportInventoryResponse
+	(*timestamppb.Timestamp)(nil),        // 74: google.protobuf.Timestamp
+	(*ControllerChoice)(nil),             // 75: csm.agent.v1.ControllerChoice
+	(*MigrationFacts)(nil),               // 76: csm.agent.v1.MigrationFacts
+	(*Observation)(nil),                  // 77: csm.agent.v1.Observation
+	(*durationpb.Duration)(nil),          // 78: google.protobuf.Duration
+	(*Keyspaces)(nil),                    // 79: csm.agent.v1.Keyspaces
+	(*OtherCA)(nil),                      // 80: csm.agent.v1.OtherCA
+	(*Controllers)(nil),                  // 81: csm.agent.v1.Controllers
+	(*RelayTask)(nil),                    // 82: csm.agent.v1.RelayTask
+	(*MigrationTarget)(nil),              // 83: csm.agent.v1.MigrationTarget
+	(*UsageTarget)(nil),                  // 84: csm.agent.v1.UsageTarget
+	(*ProtectionTarget)(nil),             // 85: csm.agent.v1.ProtectionTarget
+	(*Signing)(nil),                      // 86: csm.agent.v1.Signing
+	(*PlaceOrderRequest)(nil),            // 87: csm.agent.v1.PlaceOrderRequest
+	(*ReportSecurityEventsRequest)(nil),  // 88: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 89: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 90: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 91: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 92: csm.agent.v1.GetRingLoginRequest
+	(*GetMedusaFilesRequest)(nil),        // 93: csm.agent.v1.GetMedusaFilesRequest
+	(*RelayCQLRequest)(nil),              // 94: csm.agent.v1.RelayCQLRequest
+	(*PlaceOrderResponse)(nil),           // 95: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 96: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 97: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 98: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 99: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 100: csm.agent.v1.GetRingLoginResponse
+	(*GetMedusaFilesResponse)(nil),       // 101: csm.agent.v1.GetMedusaFilesResponse
+	(*RelayCQLResponse)(nil),             // 102: csm.agent.v1.RelayCQLResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
-	73,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
-	74,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
-	34,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
-	18,  // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
-	18,  // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
-	19,  // 6: csm.agent.v1.InstanceFacts.jmx:type_name -> csm.agent.v1.JMXFacts
-	20,  // 7: csm.agent.v1.InstanceFacts.clients:type_name -> csm.agent.v1.ClientFacts
-	16,  // 8: csm.agent.v1.InstanceFacts.ring:type_name -> csm.agent.v1.RingView
-	13,  // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
-	27,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
-	12,  // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
-	75,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
-	76,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
-	11,  // 14: csm.agent.v1.InstanceFacts.port_certificates:type_name -> csm.agent.v1.PortCertificate
-	73,  // 15: csm.agent.v1.PortCertificate.not_before:type_name -> google.protobuf.Timestamp
-	73,  // 16: csm.agent.v1.PortCertificate.not_after:type_name -> google.protobuf.Timestamp
-	77,  // 17: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
-	73,  // 18: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
-	73,  // 19: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
-	73,  // 20: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
-	5,   // 21: csm.agent.v1.LinkOrders.method:type_name -> csm.agent.v1.LinkMethod
-	15,  // 22: csm.agent.v1.LinkOrders.groups:type_name -> csm.agent.v1.PeerGroup
-	17,  // 23: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
-	6,   // 24: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
-	33,  // 25: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
-	73,  // 26: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
-	26,  // 27: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
-	23,  // 28: csm.agent.v1.ClientFacts.history:type_name -> csm.agent.v1.ClientHistory
-	25,  // 29: csm.agent.v1.ClientFacts.tools:type_name -> csm.agent.v1.SeenTool
-	21,  // 30: csm.agent.v1.ClientFacts.logins:type_name -> csm.agent.v1.SeenLogins
-	22,  // 31: csm.agent.v1.SeenLogins.roles:type_name -> csm.agent.v1.SeenLogin
-	24,  // 32: csm.agent.v1.ClientHistory.clients:type_name -> csm.agent.v1.BriefClient
-	73,  // 33: csm.agent.v1.ClientHistory.since:type_name -> google.protobuf.Timestamp
-	73,  // 34: csm.agent.v1.BriefClient.time:type_name -> google.protobuf.Timestamp
-	73,  // 35: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
-	30,  // 36: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
-	32,  // 37: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
-	29,  // 38: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
-	28,  // 39: csm.agent.v1.HealthFacts.hints:type_name -> csm.agent.v1.Hints
-	78,  // 40: csm.agent.v1.HealthFacts.keyspaces:type_name -> csm.agent.v1.Keyspaces
-	31,  // 41: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
-	3,   // 42: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
-	1,   // 43: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	73,  // 44: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
-	2,   // 45: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
-	35,  // 46: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
-	49,  // 47: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	73,  // 48: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	79,  // 49: csm.agent.v1.StoreFacts.other_ca:type_name -> csm.agent.v1.OtherCA
-	9,   // 50: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 51: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
-	38,  // 52: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
-	49,  // 53: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
-	43,  // 54: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
-	44,  // 55: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
-	9,   // 56: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 57: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
-	36,  // 58: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
-	9,   // 59: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
-	10,  // 60: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
-	36,  // 61: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
-	46,  // 62: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
-	57,  // 63: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	66,  // 64: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
-	50,  // 65: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	80,  // 66: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	81,  // 67: csm.agent.v1.SyncResponse.relay_task:type_name -> csm.agent.v1.RelayTask
-	48,  // 68: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	47,  // 69: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	73,  // 70: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	14,  // 71: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
-	82,  // 72: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	83,  // 73: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	84,  // 74: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
-	73,  // 75: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	73,  // 76: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	49,  // 77: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	73,  // 78: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	7,   // 79: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	85,  // 80: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
-	73,  // 81: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	7,   // 82: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	73,  // 83: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	73,  // 84: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	35,  // 85: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	35,  // 86: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	73,  // 87: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	60,  // 88: csm.agent.v1.ListLocalPeersResponse.peers:type_name -> csm.agent.v1.LocalPeer
-	35,  // 89: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,   // 90: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	77,  // 91: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	73,  // 92: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	63,  // 93: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	63,  // 94: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	8,   // 95: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	36,  // 96: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	63,  // 97: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	77,  // 98: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	68,  // 99: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	73,  // 100: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	73,  // 101: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	71,  // 102: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	37,  // 103: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	40,  // 104: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	42,  // 105: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	51,  // 106: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	53,  // 107: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	86,  // 108: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
-	55,  // 109: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	61,  // 110: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	64,  // 111: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	58,  // 112: csm.agent.v1.AgentService.ListLocalPeers:input_type -> csm.agent.v1.ListLocalPeersRequest
-	67,  // 113: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	87,  // 114: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	88,  // 115: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	70,  // 116: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	89,  // 117: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	90,  // 118: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	91,  // 119: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	92,  // 120: csm.agent.v1.AgentService.GetMedusaFiles:input_type -> csm.agent.v1.GetMedusaFilesRequest
-	93,  // 121: csm.agent.v1.AgentService.RelayCQL:input_type -> csm.agent.v1.RelayCQLRequest
-	39,  // 122: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	41,  // 123: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	45,  // 124: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	52,  // 125: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	54,  // 126: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	94,  // 127: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
-	56,  // 128: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	62,  // 129: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	65,  // 130: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	59,  // 131: csm.agent.v1.AgentService.ListLocalPeers:output_type -> csm.agent.v1.ListLocalPeersResponse
-	69,  // 132: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	95,  // 133: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	96,  // 134: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	72,  // 135: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	97,  // 136: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	98,  // 137: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	99,  // 138: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	100, // 139: csm.agent.v1.AgentService.GetMedusaFiles:output_type -> csm.agent.v1.GetMedusaFilesResponse
-	101, // 140: csm.agent.v1.AgentService.RelayCQL:output_type -> csm.agent.v1.RelayCQLResponse
-	122, // [122:141] is the sub-list for method output_type
-	103, // [103:122] is the sub-list for method input_type
-	103, // [103:103] is the sub-list for extension type_name
-	103, // [103:103] is the sub-list for extension extendee
-	0,   // [0:103] is the sub-list for field type_name
+	74,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
+	75,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
+	35,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
+	19,  // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
+	19,  // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
+	20,  // 6: csm.agent.v1.InstanceFacts.jmx:type_name -> csm.agent.v1.JMXFacts
+	21,  // 7: csm.agent.v1.InstanceFacts.clients:type_name -> csm.agent.v1.ClientFacts
+	17,  // 8: csm.agent.v1.InstanceFacts.ring:type_name -> csm.agent.v1.RingView
+	14,  // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
+	28,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
+	13,  // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
+	76,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
+	77,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
+	12,  // 14: csm.agent.v1.InstanceFacts.port_certificates:type_name -> csm.agent.v1.PortCertificate
+	11,  // 15: csm.agent.v1.InstanceFacts.kept_files:type_name -> csm.agent.v1.KeptFile
+	74,  // 16: csm.agent.v1.PortCertificate.not_before:type_name -> google.protobuf.Timestamp
+	74,  // 17: csm.agent.v1.PortCertificate.not_after:type_name -> google.protobuf.Timestamp
+	78,  // 18: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
+	74,  // 19: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
+	74,  // 20: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
+	74,  // 21: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
+	5,   // 22: csm.agent.v1.LinkOrders.method:type_name -> csm.agent.v1.LinkMethod
+	16,  // 23: csm.agent.v1.LinkOrders.groups:type_name -> csm.agent.v1.PeerGroup
+	18,  // 24: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
+	6,   // 25: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
+	34,  // 26: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
+	74,  // 27: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
+	27,  // 28: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
+	24,  // 29: csm.agent.v1.ClientFacts.history:type_name -> csm.agent.v1.ClientHistory
+	26,  // 30: csm.agent.v1.ClientFacts.tools:type_name -> csm.agent.v1.SeenTool
+	22,  // 31: csm.agent.v1.ClientFacts.logins:type_name -> csm.agent.v1.SeenLogins
+	23,  // 32: csm.agent.v1.SeenLogins.roles:type_name -> csm.agent.v1.SeenLogin
+	25,  // 33: csm.agent.v1.ClientHistory.clients:type_name -> csm.agent.v1.BriefClient
+	74,  // 34: csm.agent.v1.ClientHistory.since:type_name -> google.protobuf.Timestamp
+	74,  // 35: csm.agent.v1.BriefClient.time:type_name -> google.protobuf.Timestamp
+	74,  // 36: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
+	31,  // 37: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
+	33,  // 38: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
+	30,  // 39: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
+	29,  // 40: csm.agent.v1.HealthFacts.hints:type_name -> csm.agent.v1.Hints
+	79,  // 41: csm.agent.v1.HealthFacts.keyspaces:type_name -> csm.agent.v1.Keyspaces
+	32,  // 42: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
+	3,   // 43: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
+	1,   // 44: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
+	74,  // 45: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	2,   // 46: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
+	36,  // 47: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
+	50,  // 48: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
+	74,  // 49: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	80,  // 50: csm.agent.v1.StoreFacts.other_ca:type_name -> csm.agent.v1.OtherCA
+	9,   // 51: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 52: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
+	39,  // 53: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
+	50,  // 54: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
+	44,  // 55: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
+	45,  // 56: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
+	9,   // 57: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 58: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
+	37,  // 59: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
+	9,   // 60: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 61: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
+	37,  // 62: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
+	47,  // 63: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
+	58,  // 64: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
+	67,  // 65: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	51,  // 66: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
+	81,  // 67: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	82,  // 68: csm.agent.v1.SyncResponse.relay_task:type_name -> csm.agent.v1.RelayTask
+	49,  // 69: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	48,  // 70: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	74,  // 71: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	15,  // 72: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
+	83,  // 73: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	84,  // 74: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
+	85,  // 75: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	74,  // 76: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	74,  // 77: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	50,  // 78: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	74,  // 79: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	7,   // 80: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	86,  // 81: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
+	74,  // 82: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	7,   // 83: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	74,  // 84: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	74,  // 85: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	36,  // 86: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	36,  // 87: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	74,  // 88: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	61,  // 89: csm.agent.v1.ListLocalPeersResponse.peers:type_name -> csm.agent.v1.LocalPeer
+	36,  // 90: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 91: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	78,  // 92: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	74,  // 93: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	64,  // 94: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	64,  // 95: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 96: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	37,  // 97: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	64,  // 98: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	78,  // 99: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	69,  // 100: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	74,  // 101: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	74,  // 102: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	72,  // 103: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	38,  // 104: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	41,  // 105: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	43,  // 106: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	52,  // 107: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	54,  // 108: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	87,  // 109: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
+	56,  // 110: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	62,  // 111: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	65,  // 112: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	59,  // 113: csm.agent.v1.AgentService.ListLocalPeers:input_type -> csm.agent.v1.ListLocalPeersRequest
+	68,  // 114: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	88,  // 115: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	89,  // 116: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	71,  // 117: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	90,  // 118: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	91,  // 119: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	92,  // 120: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	93,  // 121: csm.agent.v1.AgentService.GetMedusaFiles:input_type -> csm.agent.v1.GetMedusaFilesRequest
+	94,  // 122: csm.agent.v1.AgentService.RelayCQL:input_type -> csm.agent.v1.RelayCQLRequest
+	40,  // 123: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	42,  // 124: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	46,  // 125: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	53,  // 126: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	55,  // 127: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	95,  // 128: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	57,  // 129: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	63,  // 130: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	66,  // 131: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	60,  // 132: csm.agent.v1.AgentService.ListLocalPeers:output_type -> csm.agent.v1.ListLocalPeersResponse
+	70,  // 133: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	96,  // 134: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	97,  // 135: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	73,  // 136: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	98,  // 137: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	99,  // 138: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	100, // 139: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	101, // 140: csm.agent.v1.AgentService.GetMedusaFiles:output_type -> csm.agent.v1.GetMedusaFilesResponse
+	102, // 141: csm.agent.v1.AgentService.RelayCQL:output_type -> csm.agent.v1.RelayCQLResponse
+	123, // [123:142] is the sub-list for method output_type
+	104, // [104:123] is the sub-list for method input_type
+	104, // [104:104] is the sub-list for extension type_name
+	104, // [104:104] is the sub-list for extension extendee
+	0,   // [0:104] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -7011,15 +7081,15 @@ func file_agent_v1_agent_proto_init() {
 	file_agent_v1_observation_proto_init()
 	file_agent_v1_order_proto_init()
 	file_agent_v1_relay_proto_init()
-	file_agent_v1_agent_proto_msgTypes[20].OneofWrappers = []any{}
-	file_agent_v1_agent_proto_msgTypes[28].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[21].OneofWrappers = []any{}
+	file_agent_v1_agent_proto_msgTypes[29].OneofWrappers = []any{
 		(*JoinRequest_Possession)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[33].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[34].OneofWrappers = []any{
 		(*SyncRequest_Hello)(nil),
 		(*SyncRequest_Report)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[36].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[37].OneofWrappers = []any{
 		(*SyncResponse_Target)(nil),
 		(*SyncResponse_ProofTask)(nil),
 		(*SyncResponse_ProofResult)(nil),
@@ -7033,7 +7103,7 @@ func file_agent_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_agent_proto_rawDesc), len(file_agent_v1_agent_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   64,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

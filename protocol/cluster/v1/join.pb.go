@@ -559,6 +559,113 @@ func (x *ReleaseCluster) GetReason() string {
 	return ""
 }
 
+// PrepareRelease gives the nodes and bundles of a cluster long certificates for a while.
+type PrepareRelease struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PrepareRelease) Reset() {
+	*x = PrepareRelease{}
+	mi := &file_cluster_v1_join_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PrepareRelease) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PrepareRelease) ProtoMessage() {}
+
+func (x *PrepareRelease) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_join_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PrepareRelease.ProtoReflect.Descriptor instead.
+func (*PrepareRelease) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_join_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *PrepareRelease) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+// HandOverCluster deletes the records of the roles and bundles of a released cluster.
+type HandOverCluster struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	// The superuser in whose session CSM has dropped its own roles; empty if they stay.
+	Superuser     string   `protobuf:"bytes,2,opt,name=superuser,proto3" json:"superuser,omitempty"`
+	DroppedRoles  []string `protobuf:"bytes,3,rep,name=dropped_roles,json=droppedRoles,proto3" json:"dropped_roles,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HandOverCluster) Reset() {
+	*x = HandOverCluster{}
+	mi := &file_cluster_v1_join_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HandOverCluster) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HandOverCluster) ProtoMessage() {}
+
+func (x *HandOverCluster) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_join_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HandOverCluster.ProtoReflect.Descriptor instead.
+func (*HandOverCluster) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_join_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *HandOverCluster) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *HandOverCluster) GetSuperuser() string {
+	if x != nil {
+		return x.Superuser
+	}
+	return ""
+}
+
+func (x *HandOverCluster) GetDroppedRoles() []string {
+	if x != nil {
+		return x.DroppedRoles
+	}
+	return nil
+}
+
 var File_cluster_v1_join_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_join_proto_rawDesc = "" +
@@ -609,7 +716,13 @@ const file_cluster_v1_join_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\"T\n" +
 	"\x0eReleaseCluster\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12\x1f\n" +
-	"\x06reason\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reasonBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"\x06reason\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\"3\n" +
+	"\x0ePrepareRelease\x12!\n" +
+	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\"\x8b\x01\n" +
+	"\x0fHandOverCluster\x12!\n" +
+	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12%\n" +
+	"\tsuperuser\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tsuperuser\x12.\n" +
+	"\rdropped_roles\x18\x03 \x03(\tB\t\xea\xe0\x18\x05\b\xd8\x04\x10\x03R\fdroppedRolesBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_join_proto_rawDescOnce sync.Once
@@ -623,7 +736,7 @@ func file_cluster_v1_join_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_join_proto_rawDescData
 }
 
-var file_cluster_v1_join_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_cluster_v1_join_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_cluster_v1_join_proto_goTypes = []any{
 	(*AddExternalAnchor)(nil),    // 0: csm.cluster.v1.AddExternalAnchor
 	(*JoinRule)(nil),             // 1: csm.cluster.v1.JoinRule
@@ -632,12 +745,14 @@ var file_cluster_v1_join_proto_goTypes = []any{
 	(*DecideJoinRequest)(nil),    // 4: csm.cluster.v1.DecideJoinRequest
 	(*OnboardCluster)(nil),       // 5: csm.cluster.v1.OnboardCluster
 	(*ReleaseCluster)(nil),       // 6: csm.cluster.v1.ReleaseCluster
-	(*v1.Names)(nil),             // 7: csm.agent.v1.Names
+	(*PrepareRelease)(nil),       // 7: csm.cluster.v1.PrepareRelease
+	(*HandOverCluster)(nil),      // 8: csm.cluster.v1.HandOverCluster
+	(*v1.Names)(nil),             // 9: csm.agent.v1.Names
 }
 var file_cluster_v1_join_proto_depIdxs = []int32{
 	1, // 0: csm.cluster.v1.AddExternalAnchor.rule:type_name -> csm.cluster.v1.JoinRule
-	7, // 1: csm.cluster.v1.JoinByPossession.attested:type_name -> csm.agent.v1.Names
-	7, // 2: csm.cluster.v1.JoinByPossession.names:type_name -> csm.agent.v1.Names
+	9, // 1: csm.cluster.v1.JoinByPossession.attested:type_name -> csm.agent.v1.Names
+	9, // 2: csm.cluster.v1.JoinByPossession.names:type_name -> csm.agent.v1.Names
 	3, // [3:3] is the sub-list for method output_type
 	3, // [3:3] is the sub-list for method input_type
 	3, // [3:3] is the sub-list for extension type_name
@@ -656,7 +771,7 @@ func file_cluster_v1_join_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_join_proto_rawDesc), len(file_cluster_v1_join_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

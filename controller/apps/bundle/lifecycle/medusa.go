@@ -48,12 +48,18 @@ type medusaTerms struct {
 	spec      bundle.Spec
 	authority string
 	// anchors are SHA-256 sums in hex.
-	anchors  []string
-	securing migration.Secured
+	anchors   []string
+	securing  migration.Secured
+	departure trust.Departure
 }
 
 // isOutdated reports whether a version lacks a CA or a login that the cluster has or is about to get, or has one too many.
+// So is one that would expire soon after a release.
 func (t medusaTerms) isOutdated(v bundle.Version) bool {
+	if t.departure.Outdates(v.CreateTime, v.NotAfter) {
+		return true
+	}
+
 	hasOtherCAs := v.Authority != t.authority || !v.Trusts(t.anchors) || slices.ContainsFunc(v.Anchors, func(sum string) bool {
 		return !slices.Contains(t.anchors, sum)
 	})
@@ -148,6 +154,9 @@ func (s *Service) medusaTerms(ctx context.Context, node string, hasOwnLogin bool
 			return t, err
 		}
 		t.authority = trusted.Authority
+		if t.departure, err = trust.DepartureOf(ctx, q, cluster, s.Clock.Now()); err != nil {
+			return t, err
+		}
 
 		anchors, err := gateway.ClientAnchors(ctx, q, cluster)
 		for _, der := range anchors {

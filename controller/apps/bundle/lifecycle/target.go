@@ -24,6 +24,7 @@ const maxContactPoints = 5
 
 // target is what a bundle's file says about its cluster.
 type target struct {
+	departure trust.Departure
 	authority string
 	// anchors are in DER.
 	anchors [][]byte
@@ -47,6 +48,12 @@ func (s *Service) targetOf(ctx context.Context, spec bundle.Spec) (target, error
 			return t, err
 		}
 		t.authority = trusted.Authority
+		if err := trust.CheckManaged(ctx, q, spec.Cluster); err != nil {
+			return t, err
+		}
+		if t.departure, err = trust.DepartureOf(ctx, q, spec.Cluster, s.Clock.Now()); err != nil {
+			return t, err
+		}
 		if t.anchors, err = gateway.ClientAnchors(ctx, q, spec.Cluster); err != nil {
 			return t, err
 		}

@@ -1,0 +1,70 @@
+package node
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/agent/medusa"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+// maxKeptFiles is the bound of the protocol.
+const maxKeptFiles = 100
+
+// systemdFolder holds the drop-ins that the join writes.
+const systemdFolder = "/etc/systemd/system"
+
+// keptFiles lists what CSM leaves on the host of a released cluster. It returns nil for a managed one.
+func (n *Node) keptFiles() []*agentv1.KeptFile {
+	n.mu.Lock()
+	isReleased := n.released != ""
+	n.mu.Unlock()
+	if !isReleased {
+		return nil
+	}
+
+	in, stores := n.o.Instance, []string(nil)
+	for _, s := range n.stores {
+		stores = append(stores, s.KeystorePath, s.TruststorePath)
+	}
+	folders := append(in.StoreFolders(), filepath.Dir(in.Config), filepath.Dir(in.MedusaFile()))
+	for _, path := range stores {
+		folders = append(folders, filepath.Dir(path))
+	}
+	dropIns, _ := filepath.Glob(systemdFolder + "/*.d/csm-agent.conf") // the pattern is valid
+
+	var files fileList
+	files.add("store", stores...)
+	files.add("jmx-logins", in.JMXLoginFile())
+	files.add("medusa", string(medusa.FolderIn(in.StoreFolders()[0])))
+	files.add("note", append(notesIn(folders), in.RestartSite(n.o.Watched).Notes)...)
+	files.add("agent", append(dropIns, systemdFolder+"/csm-agent.service.d", n.o.Watched, n.o.Config.Folder(in))...)
+	return files[:min(len(files), maxKeptFiles)]
+}
+
+type fileList []*agentv1.KeptFile
+
+// add takes the paths that exist and are not listed yet.
+func (l *fileList) add(purpose string, paths ...string) {
+	for _, path := range paths {
+		isListed := slices.ContainsFunc(*l, func(f *agentv1.KeptFile) bool { return f.Path == path })
+		if _, err := os.Lstat(path); err == nil && !isListed {
+			*l = append(*l, &agentv1.KeptFile{Path: path, Purpose: purpose})
+		}
+	}
+}
+
+// notesIn returns the copies, locks and notes that the agent and its helper keep beside other files.
+func notesIn(folders []string) (paths []string) {
+	for _, folder := range folders {
+		entries, _ := os.ReadDir(folder) // a missing folder has none
+		for _, e := range entries {
+			if filepath.IsAbs(folder) && strings.Contains(e.Name(), ".csm-") {
+				paths = append(paths, filepath.Join(folder, e.Name()))
+			}
+		}
+	}
+	return paths
+}
