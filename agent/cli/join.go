@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node"
 	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/agent/state"
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -201,6 +202,9 @@ func completeRequest(cmd *cobra.Command, r *setup.Request) (err error) {
 		text, err := io.ReadAll(io.LimitReader(g.In, 1024))
 		if err != nil {
 			return fault.Wrap(err, fault.Invalid, "no-token", "cannot read the token from standard input")
+		}
+		if text, err = textfile.Decode("-", text); err != nil {
+			return err
 		}
 		r.Token = strings.TrimSpace(string(text))
 	}

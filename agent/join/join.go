@@ -6,12 +6,12 @@
 package join
 
 import (
+	"bytes"
 	"context"
 	"crypto"
 	"crypto/tls"
 	"crypto/x509"
 	"os"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc/credentials"
@@ -19,6 +19,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/connection"
 	"github.com/cassandra-security-manager/csm/agent/state"
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -131,8 +132,13 @@ func readEvidence(o Options) ([]byte, error) {
 	if err != nil {
 		return nil, missing(err)
 	}
-	t := []byte(strings.TrimSpace(string(b)))
-	clear(b)
+	defer clear(b)
+
+	text, err := textfile.Decode(o.EvidenceFile, b)
+	if err != nil {
+		return nil, err
+	}
+	t := bytes.TrimSpace(text)
 	if len(t) == 0 {
 		return nil, fault.New(fault.Invalid, "no-token", "%s is empty", o.EvidenceFile).Do("put the token in it")
 	}

@@ -63,7 +63,7 @@ func (n *Node) openCQL(ctx context.Context, inst *cassandra.Instance) (*cql.Conn
 	case n.lent != nil && asks:
 		return n.openLent(ctx, o)
 	case conf.Username != "":
-		if o.Password, err = conf.Password.Resolve(); err != nil {
+		if o.Password, err = conf.Password.Password(); err != nil {
 			return nil, err
 		}
 		defer clear(o.Password)

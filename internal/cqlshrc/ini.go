@@ -1,18 +1,14 @@
 package cqlshrc
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -68,16 +64,21 @@ func readINI(path string) (map[string]section, error) {
 	f, err := os.Open(path)
 	if err == nil {
 		defer f.Close()
-		data, err = io.ReadAll(io.LimitReader(transform.NewReader(f, unicode.BOMOverride(transform.Nop)), maxSize+1))
+		data, err = io.ReadAll(io.LimitReader(f, maxSize+1))
 	}
 
 	switch {
 	case err != nil:
 		return nil, fault.Wrap(err, fault.Invalid, "bad-cqlshrc", "cannot read the configuration of cqlsh").Do("check the path")
-	case len(data) > maxSize || bytes.IndexByte(data, 0) >= 0:
-		return nil, invalid(path, "this is not a text file of at most 256 KiB", "name a cqlshrc, saved as UTF-8")
+	case len(data) > maxSize:
+		return nil, invalid(path, "the file is larger than 256 KiB", "name a cqlshrc")
 	}
-	return parseINI(path, string(data))
+
+	text, err := textfile.Decode(path, data)
+	if err != nil {
+		return nil, err
+	}
+	return parseINI(path, string(text))
 }
 
 // parseINI follows Python's configparser, which cqlsh uses: quotes, # and ; inside a value are part of it.
@@ -95,8 +96,6 @@ func parseINI(path, text string) (map[string]section, error) {
 
 		switch {
 		case line == "" || line[0] == '#' || line[0] == ';':
-		case !utf8.ValidString(line):
-			return nil, invalid(place, "the line is not UTF-8", "save the file as UTF-8")
 		case line[0] == '[' && end > 0:
 			name := strings.ToLower(strings.TrimSpace(line[1:end]))
 			if all[name] == nil {

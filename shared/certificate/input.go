@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/pem"
-	"unicode/utf16"
 
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -18,9 +18,8 @@ type input struct {
 // maxWrapped is how many layers of base64 may surround a file. Kubernetes, for example, stores PEM in base64.
 const maxWrapped = 2
 
-// readInput detects and decodes the encoding of a file: DER, PEM, or base64 of either, in UTF-8 or UTF-16, with or
-// without a byte-order mark. Unlike pem.Decode it does not skip a damaged block, because a partial chain would then
-// look complete.
+// readInput reads a file that is DER, PEM, or base64 of either. Unlike pem.Decode it does not skip a damaged block,
+// because a partial chain would then look complete.
 func readInput(data []byte) (input, error) {
 	if len(data) > MaxPEM {
 		return input{}, fault.New(fault.Invalid, "pem-too-large", "the file is larger than %d bytes", MaxPEM)
@@ -63,13 +62,7 @@ func isText(data []byte) bool {
 // plainText removes what editors, shells and copying add to PEM: a byte-order mark, UTF-16, carriage returns, indentation,
 // line ends written as \n, and a missing line end between two blocks.
 func plainText(data []byte) []byte {
-	switch {
-	case bytes.HasPrefix(data, []byte{0xff, 0xfe}), len(data) > 1 && data[0] != 0 && data[1] == 0:
-		data = fromUTF16(data, 0)
-	case bytes.HasPrefix(data, []byte{0xfe, 0xff}), len(data) > 1 && data[0] == 0 && data[1] != 0:
-		data = fromUTF16(data, 1)
-	}
-	data = bytes.TrimPrefix(data, []byte("\xef\xbb\xbf"))
+	data = textfile.DecodeUnchecked(data)
 	for _, r := range [][2]string{{`\r`, ""}, {`\n`, "\n"}, {"\r\n", "\n"}, {"\r", "\n"}, {"----------BEGIN", "-----\n-----BEGIN"}} {
 		data = bytes.ReplaceAll(data, []byte(r[0]), []byte(r[1]))
 	}
@@ -78,15 +71,6 @@ func plainText(data []byte) []byte {
 		lines[i] = bytes.TrimSpace(lines[i])
 	}
 	return bytes.Join(lines, []byte("\n"))
-}
-
-// fromUTF16 decodes UTF-16. low is the index of the low byte in each pair.
-func fromUTF16(data []byte, low int) []byte {
-	units := make([]uint16, 0, len(data)/2)
-	for i := 0; i+1 < len(data); i += 2 {
-		units = append(units, uint16(data[i+low])|uint16(data[i+1-low])<<8)
-	}
-	return []byte(string(utf16.Decode(units)))
 }
 
 // pemBlocks reads each block, and names the line of one that cannot be read.

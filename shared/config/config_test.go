@@ -150,10 +150,36 @@ func TestAMissingFileSaysSo(t *testing.T) {
 	}
 }
 
+func TestAReferenceIsReadAsTextAsAPasswordOrAsBytes(t *testing.T) {
+	for name, c := range map[string]struct{ file, text, password string }{
+		"echo":       {"p w\n", "p w", "p w"},
+		"Notepad":    {"\ufeffpw\r\n", "pw", "pw"},
+		"PowerShell": {"\xff\xfep\x00w\x00\r\x00\n\x00", "pw", "pw"},
+		"two lines":  {"pw\nmore\n\n", "pw\nmore", "pw"},
+	} {
+		r := config.Reference("file:" + write(t, c.file))
+		if got, err := r.Resolve(); err != nil || string(got) != c.text {
+			t.Errorf("%s: got the text %q, %v, want %q", name, got, err, c.text)
+		}
+		if got, err := r.Password(); err != nil || string(got) != c.password {
+			t.Errorf("%s: got the password %q, %v, want %q", name, got, err, c.password)
+		}
+	}
+
+	const der = "\x30\x82\x00\n"
+	binary := config.Reference("file:" + write(t, der))
+	if got, err := binary.Bytes(); err != nil || string(got) != der {
+		t.Errorf("got the bytes %q, %v, want %q", got, err, der)
+	}
+	if _, err := binary.Resolve(); !fault.HasReason(err, "bad-encoding") {
+		t.Errorf("got %v for binary data as text, want bad-encoding", err)
+	}
+}
+
 func TestAFileOfAnotherEncodingIsNamedWithItsLine(t *testing.T) {
 	_, err := load(t, "name: a\n# caf\xe9\n")
 	if ps := config.Of(err); len(ps) != 1 || ps[0].Line != 2 ||
-		!strings.Contains(ps[0].String(), "c.yaml:2: the file is not UTF-8") || !strings.Contains(ps[0].Remedy, "iconv") {
+		!strings.Contains(ps[0].String(), "c.yaml:2: this line is not UTF-8") || !strings.Contains(ps[0].Remedy, "iconv") {
 		t.Errorf("%v", err)
 	}
 	utf16 := "\xff\xfe"

@@ -9,10 +9,18 @@ import (
 	"regexp"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 )
 
 // decode reads the only document of a file into the struct v, and reports problems to p.
-func decode(text []byte, v reflect.Value, p *Problems) {
+func decode(data []byte, v reflect.Value, p *Problems) {
+	text, err := textfile.Decode(p.Path, data)
+	if err != nil {
+		p.addUnparsed(data, err)
+		return
+	}
+
 	root, ok := onlyDocument(text, p)
 	switch {
 	case !ok:
@@ -37,8 +45,7 @@ func onlyDocument(text []byte, p *Problems) (root *yaml.Node, ok bool) {
 		case errors.Is(err, io.EOF):
 			return root, true
 		case err != nil:
-			line, message, remedy := Unparsed(text, err)
-			p.add(Problem{File: p.Path, Line: line, Message: message, Remedy: remedy})
+			p.addUnparsed(text, err)
 			return nil, false
 		case len(doc.Content) == 0 || isNull(doc.Content[0]):
 		case root != nil:
@@ -50,6 +57,11 @@ func onlyDocument(text []byte, p *Problems) (root *yaml.Node, ok bool) {
 		}
 	}
 	return root, true
+}
+
+func (p *Problems) addUnparsed(text []byte, err error) {
+	line, message, remedy := Unparsed(text, err)
+	p.add(Problem{File: p.Path, Line: line, Message: message, Remedy: remedy})
 }
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
@@ -66,7 +78,7 @@ var lineBreak = regexp.MustCompile("\r\n|[\r\n\u0085\u2028\u2029]")
 
 func newSource(text []byte, root *yaml.Node) source {
 	s := source{referred: map[*yaml.Node]bool{}}
-	for _, l := range lineBreak.Split(string(toUTF8(text)), -1) {
+	for _, l := range lineBreak.Split(string(text), -1) {
 		s.lines = append(s.lines, []rune(l))
 	}
 	for todo := []*yaml.Node{root}; len(todo) > 0; {

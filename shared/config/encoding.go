@@ -1,41 +1,15 @@
 package config
 
 import (
-	"bytes"
+	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/cassandra-security-manager/csm/internal/textfile"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-// NotUTF8 returns the number, from 1, of the first line that is not valid UTF-8, or 0. It accepts UTF-16 with a
-// byte-order mark, which YAML supports.
-func NotUTF8(text []byte) int {
-	if bytes.HasPrefix(text, []byte{0xfe, 0xff}) || bytes.HasPrefix(text, []byte{0xff, 0xfe}) || utf8.Valid(text) {
-		return 0
-	}
-	line := 1
-	for l := range bytes.Lines(text) {
-		if !utf8.Valid(l) {
-			break
-		}
-		line++
-	}
-	return line
-}
-
-// toUTF8 removes a byte-order mark, and converts text in UTF-16 that has one.
-func toUTF8(text []byte) []byte {
-	out, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), text)
-	if err != nil {
-		return text
-	}
-	return out
-}
 
 const quoteIt = "put the whole value into single quotes"
 
@@ -59,13 +33,11 @@ var position = regexp.MustCompile(`line \d+: `)
 // Unparsed explains a YAML parse error. It returns the line of the cause (0 if unknown), a message and a remedy. The
 // parser only reports where it gave up, which may be many lines later.
 func Unparsed(text []byte, err error) (line int, message, remedy string) {
-	if line := NotUTF8(text); line > 0 {
-		return line, "the file is not UTF-8: this line holds a character in another encoding", "save the file as UTF-8, for example: iconv -f ISO-8859-1 -t UTF-8"
+	text, decodeErr := textfile.Decode("", text)
+	if refusal, ok := errors.AsType[*textfile.Error](decodeErr); ok {
+		return refusal.Line, "this line is not UTF-8 text", fault.From(refusal).Remedy
 	}
-	text = toUTF8(text)
-	if bytes.IndexByte(text, 0) >= 0 {
-		return 1, "the file is not UTF-8 text: it holds zero bytes", "save the file as UTF-8"
-	}
+
 	for l := range strings.Lines(string(text)) {
 		line++
 		code, _, _ := strings.Cut(l, " #")

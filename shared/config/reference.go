@@ -1,12 +1,14 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
 
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -40,8 +42,31 @@ func ParseReference(s string) (Reference, *fault.Error) {
 	return Reference(s), nil
 }
 
-// Resolve reads the secret, without one trailing newline. The caller zeroes the bytes after use.
+// Resolve reads a secret that is text, with all its lines but without the line ends after the last. The caller zeroes
+// the bytes after use.
 func (r Reference) Resolve() ([]byte, error) {
+	data, err := r.Bytes()
+	if err != nil {
+		return nil, err
+	}
+	defer clear(data)
+
+	text, err := textfile.Decode(string(r), data)
+	return bytes.TrimRight(text, "\r\n"), err
+}
+
+// Password reads a password, which is the first line of the secret. The caller zeroes the bytes after use.
+func (r Reference) Password() ([]byte, error) {
+	data, err := r.Bytes()
+	if err != nil {
+		return nil, err
+	}
+	defer clear(data)
+	return textfile.Password(string(r), data)
+}
+
+// Bytes reads a secret that may be binary, such as a private key, unchanged. The caller zeroes the bytes after use.
+func (r Reference) Bytes() ([]byte, error) {
 	if _, err := ParseReference(string(r)); err != nil {
 		return nil, err
 	}
@@ -81,9 +106,6 @@ func readSecret(path string) ([]byte, error) {
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Invalid, "no-secret", "the secret cannot be read").
 			Do("check that the file exists and belongs to the user of this program")
-	}
-	if n := len(b); n > 0 && b[n-1] == '\n' {
-		b = b[:n-1]
 	}
 	return b, nil
 }

@@ -15,7 +15,7 @@ func pemFault(data []byte, reason, what string) error {
 	case bytes.HasPrefix(data, []byte{0x30}):
 		return fault.New(fault.Invalid, reason, "the file is DER, not PEM").
 			Do("convert it, for a certificate with `openssl x509 -inform DER`")
-	case bytes.HasPrefix(data, []byte{0xff, 0xfe}), bytes.HasPrefix(data, []byte{0xfe, 0xff}), bytes.IndexByte(data, 0) >= 0:
+	case bytes.IndexByte(data, 0) >= 0:
 		return fault.New(fault.Invalid, reason, "the PEM file is UTF-16, in which Cassandra finds no %s", what).
 			Do("save it as UTF-8 or ASCII")
 	case bytes.Contains(data, []byte("BEGIN PKCS7")), bytes.Contains(data, []byte("BEGIN CMS")):

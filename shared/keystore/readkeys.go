@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"errors"
 
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -35,8 +36,11 @@ func ReadKeys(data, password []byte) (keys []crypto.Signer, err error) {
 }
 
 func readKeyFile(data, password []byte) ([]crypto.Signer, error) {
-	if bytes.Contains(data, []byte(dekInfo+":")) {
-		plain, err := decryptTraditionalPEM(data, password)
+	text := textfile.DecodeUnchecked(data)
+	defer clear(text)
+
+	if bytes.Contains(text, []byte(dekInfo+":")) {
+		plain, err := decryptTraditionalPEM(text, password)
 		if err != nil {
 			return nil, err
 		}
@@ -92,7 +96,7 @@ func decryptTraditionalPEM(data, password []byte) ([]byte, error) {
 		return nil, locked("private key")
 	}
 	var out []byte
-	for block, rest := pem.Decode(bytes.TrimPrefix(data, []byte("\uFEFF"))); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		if block.Headers[dekInfo] != "" {
 			//lint:ignore SA1019 the format is weak, but the file exists already and is read from the local disk
 			der, err := x509.DecryptPEMBlock(block, password)

@@ -29,12 +29,12 @@ type conn struct {
 func (d *Directory) withConn(ctx context.Context, a address, work func(*conn) error) error {
 	c := &conn{config: &d.config, now: d.clock.Now()}
 	if d.config.BindDN != "" {
-		password, err := d.config.BindPassword.Resolve()
+		password, err := d.config.BindPassword.Password()
 		if err != nil {
 			f := fault.From(err) // its code may be Vault's, which must not look like a verdict on the user
 			return fault.New(fault.Unavailable, f.Reason, "bind_password: %s", f.Message).Do("%s", f.Remedy)
 		}
-		c.password = strings.TrimSuffix(string(password), "\r")
+		c.password = string(password)
 	}
 	tlsConfig, err := d.config.TLSConfig()
 	if err != nil {
@@ -71,7 +71,7 @@ func (d *Directory) withConn(ctx context.Context, a address, work func(*conn) er
 // clientCertificate reads the files for each connection, so that a renewal needs no restart.
 func (c *Config) clientCertificate() (pair tls.Certificate, err error) {
 	chain, chainErr := os.ReadFile(c.Certificate)
-	key, keyErr := c.Key.Resolve()
+	key, keyErr := c.Key.Bytes()
 	if err = cmp.Or(chainErr, keyErr); err == nil {
 		pair, err = tls.X509KeyPair(chain, key)
 	}

@@ -55,9 +55,9 @@ func (x trustFlags) read() (t auditfile.Trust, err error) {
 
 // readText reads a short file that may have passed through an editor or a mail.
 func readText(path string) (string, error) {
-	b, err := cli.ReadInput(nil, path)
+	b, err := cli.ReadText(nil, path)
 	var text strings.Builder
-	for line := range strings.Lines(strings.TrimSpace(strings.TrimPrefix(string(b), "\ufeff"))) {
+	for line := range strings.Lines(strings.TrimSpace(string(b))) {
 		text.WriteString(strings.TrimSpace(line) + "\n")
 	}
 	return text.String(), err

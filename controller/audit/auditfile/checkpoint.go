@@ -40,7 +40,7 @@ func ParseCheckpoint(text string) (c Checkpoint, err error) {
 
 // ParseKeys reads verifier keys, one on each line. It skips empty lines and comments that begin with #.
 func ParseKeys(text string) (keys []note.Verifier, err error) {
-	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
+	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
 		}

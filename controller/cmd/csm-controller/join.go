@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/hostsetup"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -128,7 +129,9 @@ func (r *joinRequest) readToken(stdin io.Reader) (_ string, err error) {
 		return "", fault.Wrap(err, fault.Invalid, "no-token", "the token cannot be read").
 			Do("make one with `csm system join-command` and name its file with --token-file")
 	}
-	return strings.TrimSpace(string(text)), nil
+
+	text, err = textfile.Decode(r.tokenFile, text)
+	return strings.TrimSpace(string(text)), err
 }
 
 // checkMember answers a repeated join, unless the controller belongs to another system.

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/server/recovery"
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -52,7 +53,7 @@ func (o *openers) identities() ([]age.Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	return backup.ParseIdentities(string(b))
+	return backup.ParseIdentities(string(textfile.DecodeUnchecked(b)))
 }
 
 func (o *openers) secret() (keyring.Secret, error) {

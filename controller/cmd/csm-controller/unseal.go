@@ -37,7 +37,7 @@ func unsealCommand() *cobra.Command {
 
 func readShares(g *cli.Global, files []string) (out []string, err error) {
 	for _, f := range files {
-		b, err := admin.ReadInput(g.In, f)
+		b, err := admin.ReadText(g.In, f)
 		if err != nil {
 			return nil, err
 		}

@@ -1,7 +1,6 @@
 package hsm
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -86,8 +85,8 @@ func (c Config) Check(p *config.Problems) {
 	}
 }
 
-// readPIN reads the configured PIN. It trims a byte order mark and trailing newlines, because a token locks after a few
-// wrong PINs.
+// readPIN reads the configured PIN. It takes all lines of a file, because a PIN may have several, and a token locks after
+// a few wrong PINs.
 func (t TokenConfig) readPIN() ([]byte, error) {
 	if t.Custodians {
 		return nil, &wire.Problem{Class: wire.Locked, Text: "waits for its custodians: csm key hsm activate"}
@@ -107,7 +106,6 @@ func (t TokenConfig) readPIN() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	b = bytes.TrimRight(bytes.TrimPrefix(b, []byte("\ufeff")), "\r\n")
 	if len(b) == 0 {
 		return nil, fault.New(fault.Invalid, "no-pin", "the PIN of token %s is empty", t.Name).Do("write it into %s", t.PIN)
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/cloudflare/circl/group"
 	"github.com/cloudflare/circl/secretsharing"
 
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -106,7 +107,8 @@ func Split(secret []byte, need, of int) ([]Share, error) {
 func Parse(line string) (s Share, err error) {
 	bad := fault.New(fault.Invalid, "bad-share", "this is no share, or it was damaged").
 		Do("a share is one line that begins with %s", prefix)
-	text, ours := strings.CutPrefix(strings.TrimSpace(strings.TrimPrefix(line, "\ufeff")), prefix)
+	line = string(textfile.DecodeUnchecked([]byte(line)))
+	text, ours := strings.CutPrefix(strings.TrimSpace(line), prefix)
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if !ours || err != nil || json.Unmarshal(raw, &s) != nil || s.Need < 2 || s.Need > MaxShares || s.Number < 1 ||
 		s.Number > MaxShares || len(s.Commitments) != s.Need {

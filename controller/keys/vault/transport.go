@@ -48,7 +48,7 @@ func (l Login) clientCertificate(*tls.CertificateRequestInfo) (*tls.Certificate,
 	}
 	key := chain
 	if l.Key != "" {
-		if key, err = l.Key.Resolve(); err != nil {
+		if key, err = l.Key.Bytes(); err != nil {
 			return nil, err
 		}
 	}

@@ -41,7 +41,7 @@ func (k *Keyspace) dial(certificate *tls.Certificate, keyspace string) (*session
 	var password []byte
 	if k.Config.Password != "" {
 		var err error
-		if password, err = k.Config.Password.Resolve(); err != nil {
+		if password, err = k.Config.Password.Password(); err != nil {
 			return nil, setupError(err, "cannot read ledger.password")
 		}
 		defer clear(password)

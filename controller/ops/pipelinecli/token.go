@@ -22,7 +22,7 @@ func (j *job) idToken(s *cli.Session) (string, error) {
 	case j.githubAudience != "":
 		return githubToken(s, j.githubAudience)
 	case j.tokenFile != "":
-		token, err := s.ReadInput(j.tokenFile)
+		token, err := s.ReadText(j.tokenFile)
 		return string(token), err
 	case s.Env("CSM_ID_TOKEN") != "":
 		return s.Env("CSM_ID_TOKEN"), nil

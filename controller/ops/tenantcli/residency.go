@@ -38,7 +38,7 @@ func bind(a *cli.App) *cobra.Command {
 		if *share == "" {
 			return changeRegions(s, op.BindTenant(name, api.TenantBinding{Regions: *regions, Reason: s.Reason}))
 		}
-		line, err := s.ReadInput(*share)
+		line, err := s.ReadText(*share)
 		if err != nil {
 			return err
 		}

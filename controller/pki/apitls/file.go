@@ -56,7 +56,7 @@ func (f *File) load() (*tls.Certificate, error) {
 	}
 	key := data
 	if f.Config.Key != "" {
-		if key, err = f.Config.Key.Resolve(); err != nil {
+		if key, err = f.Config.Key.Bytes(); err != nil {
 			return nil, err
 		}
 		defer clear(key)

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -56,10 +57,13 @@ func shareText(p *Plan, ceremony, custodian string, s shamir.Share) []byte {
 
 // readShare reads the file of a custodian.
 func readShare(path string) (s share, err error) {
-	text, err := readSmall(path)
+	data, err := readSmall(path)
 	if err != nil {
 		return s, err
 	}
+	defer clear(data)
+
+	text := textfile.DecodeUnchecked(data)
 	defer clear(text)
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)

@@ -28,7 +28,7 @@ func (a *App) apiCommand() *cobra.Command {
 			q.Header = http.Header{plan.Header: {s.Plan}}
 		}
 		if file != "" {
-			b, err := s.ReadInput(file)
+			b, err := s.ReadText(file)
 			if err != nil {
 				return err
 			}

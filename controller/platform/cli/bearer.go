@@ -60,7 +60,7 @@ func (a *App) chooseBearer(c Context, env func(string) string) (*bearer, error) 
 }
 
 func apiKeyIn(path string) (*bearer, error) {
-	b, err := ReadFile(nil, path, 4<<10)
+	b, err := ReadTextFile(nil, path, 4<<10)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func apiKeyIn(path string) (*bearer, error) {
 }
 
 func apiKey(text, origin string) (*bearer, error) {
-	key := strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
+	key := strings.TrimSpace(text)
 	known := strings.HasPrefix(key, "csmk_") || strings.HasPrefix(key, "csmt_") // the latter is from `csm access trust-rule login`
 	if !known || strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil, fault.New(fault.Unauthenticated, "bad-api-key", "%s does not hold an API key", origin).

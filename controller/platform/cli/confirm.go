@@ -134,11 +134,14 @@ func (s *Session) readLine() (string, error) {
 	}
 }
 
-// ReadInput reads a file, or stdin for "-".
+// maxInput limits a file that a command reads, in bytes.
+const maxInput = 1 << 20
+
+// ReadInput reads the bytes of a file, or of stdin for "-". For text, use ReadText.
 func (s *Session) ReadInput(path string) ([]byte, error) { return ReadInput(s.In, path) }
 
 // ReadInput reads a file, or in for "-". It refuses more than 1 MiB.
-func ReadInput(in io.Reader, path string) ([]byte, error) { return ReadFile(in, path, 1<<20) }
+func ReadInput(in io.Reader, path string) ([]byte, error) { return ReadFile(in, path, maxInput) }
 
 // ReadFile is ReadInput with another limit, in bytes. It never returns a part of a file.
 func ReadFile(in io.Reader, path string, limit int64) ([]byte, error) {

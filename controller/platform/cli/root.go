@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -97,6 +98,8 @@ type Session struct {
 	// confirmed is set once the user has confirmed the command.
 	confirmed bool
 	accepted  *acceptedPlan
+	// stdinLines is set by the first call of StdinLines.
+	stdinLines *textfile.Lines
 }
 
 // Open reads the context and prepares the client.

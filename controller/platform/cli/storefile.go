@@ -125,19 +125,6 @@ func WriteKey(s *Session, path string, data []byte) error {
 	return nil
 }
 
-// Password reads the first line of a file, or of stdin for "-". It returns nil if file is empty.
-func (s *Session) Password(file string) ([]byte, error) {
-	if file == "" {
-		return nil, nil
-	}
-	b, err := s.ReadInput(file)
-	if err != nil {
-		return nil, err
-	}
-	b, _, _ = bytes.Cut(bytes.TrimPrefix(b, []byte("\ufeff")), []byte("\n"))
-	return bytes.TrimSuffix(b, []byte("\r")), nil
-}
-
 // NewPassword is like Password, for a new keystore. If file is empty, it prompts the user twice.
 func (s *Session) NewPassword(file string) ([]byte, error) {
 	if file != "" {

@@ -210,7 +210,8 @@ func TestRequiredMFAFromEnrolmentToReset(t *testing.T) {
 	if _, errs := bob.run(7, secret, "login", "bob", "--password-stdin"); !strings.Contains(errs, "--code") {
 		t.Errorf("a login without a code says: %s", errs)
 	}
-	bob.run(0, secret+"\n"+code()+"\n", "login", "bob", "--password-stdin")
+	bob.run(2, "caf\xe9\n", "login", "bob", "--password-stdin")
+	bob.run(0, "\ufeff"+secret+"\r\n"+code()+"\r\n", "login", "bob", "--password-stdin")
 	bob.run(0, secret, "login", "bob", "--password-stdin", "--code", strings.Fields(recovery)[3])
 	bob.says(0, "9 recovery codes", "account", "get")
 	bob.says(0, "authenticator app", "account", "mfa", "list")

@@ -2,6 +2,7 @@
 package logincli
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -22,8 +24,9 @@ func interactive(s *cli.Session) bool { return ui.Terminal(s.In) }
 
 // ask reads one line of stdin. On a terminal it first shows the prompt, and hides a secret while it is typed.
 func ask(s *cli.Session, prompt string, secret bool) (string, error) {
-	read := func() (string, error) { return readLine(s.In) }
+	read := s.StdinLines().Next
 	if interactive(s) {
+		read = func() (string, error) { return readLine(s.In) }
 		if fd := int(s.In.(*os.File).Fd()); secret {
 			before, err := term.GetState(fd)
 			if err != nil {
@@ -47,20 +50,23 @@ func ask(s *cli.Session, prompt string, secret bool) (string, error) {
 	}()
 	select {
 	case err := <-done:
+		if _, isNotText := errors.AsType[*textfile.Error](err); isNotText {
+			return "", err
+		}
 		if err != nil && err != io.EOF {
 			return "", fault.Wrap(err, fault.Invalid, "no-input", "stdin cannot be read")
 		}
 	case <-s.Cmd.Context().Done():
 		return "", ui.Exit(ui.ExitInterrupted)
 	}
-	if line = strings.TrimSuffix(strings.TrimPrefix(line, "\ufeff"), "\r"); line == "" {
+	if line = strings.TrimSuffix(line, "\r"); line == "" {
 		return "", fault.New(fault.Invalid, "no-input", "no %s was given", strings.ToLower(prompt)).
 			Do("type it at the prompt, or write it to stdin as a line of its own")
 	}
 	return line, nil
 }
 
-// readLine reads no further than the line break, so that the next call gets the next line.
+// readLine reads from a terminal. It stops at the line break, because term.ReadPassword may read the next line.
 func readLine(in io.Reader) (string, error) {
 	var line []byte
 	for b := make([]byte, 1); len(line) < maxLine; line = append(line, b[0]) {

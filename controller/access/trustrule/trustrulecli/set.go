@@ -60,8 +60,8 @@ func (f *ruleFlags) readFile(s *cli.Session, flag, path string, field *string) e
 	if path == "" {
 		return nil
 	}
-	content, err := s.ReadInput(path)
-	if *field = strings.TrimSpace(strings.TrimPrefix(string(content), "\ufeff")); err == nil && *field == "" {
+	content, err := s.ReadText(path)
+	if *field = strings.TrimSpace(string(content)); err == nil && *field == "" {
 		return fault.New(fault.Invalid, "usage", "the file of --%s is empty", flag).Do("check %s", path)
 	}
 	return err

@@ -97,7 +97,7 @@ func login(a *cli.App) *cobra.Command {
 		if s.DryRun {
 			return fault.New(fault.Invalid, "usage", "a login has no dry run").Do("leave --dry-run out")
 		}
-		idToken, err := s.ReadInput(*file)
+		idToken, err := s.ReadText(*file)
 		if err != nil {
 			return err
 		}
@@ -116,7 +116,7 @@ func Exchange(s *cli.Session, rule, idToken string) (string, json.RawMessage, er
 	if err != nil {
 		return "", nil, err
 	}
-	idToken = strings.TrimSpace(strings.TrimPrefix(idToken, "\ufeff"))
+	idToken = strings.TrimSpace(idToken)
 	token, raw, err := cli.Get(s, op.ExchangeIDToken(api.TokenExchange{Rule: name, IDToken: idToken}))
 	if err == nil {
 		s.Say("logged in as %s; the access token expires %s", token.Subject, s.At(token.ExpireTime))

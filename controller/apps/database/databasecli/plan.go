@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -59,13 +58,10 @@ func bodyOf(s *cli.Session, path string) (api.RolesFile, error) {
 	if !s.Cmd.Flags().Changed("file") {
 		return api.RolesFile{}, nil
 	}
-	text, err := cli.ReadFile(s.In, path, maxFile)
+	text, err := cli.ReadTextFile(s.In, path, maxFile)
 	if fault.HasReason(err, "file-too-large") {
 		err = fault.From(err).Do("shorten it, for example by moving shared grants into one role; " +
 			"do not split it: applying one part drops the roles of the other")
-	}
-	if err == nil && !utf8.Valid(text) { // JSON would replace the bytes in silence
-		err = fault.New(fault.Invalid, "bad-config", "%s is not UTF-8", path).Do("save it as UTF-8")
 	}
 	return api.RolesFile{File: new(string(text)), FileName: fmt.Sprintf("%.200s", path)}, err
 }

@@ -81,4 +81,7 @@ func TestAFileIsSentAsTypedOrRefused(t *testing.T) {
 	}
 	u.ok(set(utf16))
 	u.says(0, u.run("template", "get", "t"), "locality: Köln")
+
+	fromNotepad := u.file("notepad.yaml", "\ufeffbase: server\r\nsubject: {locality: Köln}\r\n")
+	u.ok(u.run("template", "diff", "t", "-f", fromNotepad))
 }

@@ -16,11 +16,10 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -94,9 +93,14 @@ func (p *passwords) load(cluster string) (err error) {
 }
 
 func (p *passwords) readCurrent() error {
-	data, err := readSmall(p.currentFile)
-	p.current.Password = strings.TrimRight(string(data), "\r\n")
-	if err != nil || p.current.Password == "" {
+	data, readErr := readSmall(p.currentFile)
+	password, err := textfile.Password(p.currentFile, data)
+	if err != nil {
+		return err
+	}
+
+	p.current.Password = string(password)
+	if readErr != nil || p.current.Password == "" {
 		return fault.New(fault.Invalid, "no-password", "cannot read the password of %.60q from %q", p.current.Role, p.currentFile).
 			Do("name a file that holds it with --password-file")
 	}
@@ -113,7 +117,7 @@ func ReadPasswords(file string) (saved api.RingLogins, err error) {
 		return saved, err
 	}
 
-	data, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), data) // Windows PowerShell writes UTF-16
+	data, err = textfile.Decode(file, data)
 	if err != nil {
 		return saved, err
 	}

@@ -41,7 +41,7 @@ func (d *destination) readManifest(s *cli.Session) error {
 		return fault.New(fault.Invalid, "usage", "--manifest needs --out-dir, and takes no --format").Do("add --out-dir patches")
 	}
 
-	data, err := s.ReadInput(d.manifestFile)
+	data, err := s.ReadText(d.manifestFile)
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func AddAgent(a *cli.App) *cobra.Command {
 	}
 
 	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
-		data, err := s.ReadInput(file)
+		data, err := s.ReadText(file)
 		if err != nil {
 			return err
 		}

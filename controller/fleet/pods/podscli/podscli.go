@@ -94,7 +94,7 @@ func readOptional(s *cli.Session, file string) (string, error) {
 	if file == "" {
 		return "", nil
 	}
-	text, err := s.ReadInput(file)
+	text, err := s.ReadText(file)
 	if err == nil && len(text) == 0 {
 		err = fault.New(fault.Invalid, "bad-rule", "%s is empty", file).Do("check the command that wrote it")
 	}

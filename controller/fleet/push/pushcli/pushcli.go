@@ -79,7 +79,7 @@ func readFlagFile(s *cli.Session, flag string) (string, error) {
 	if path == "" {
 		return "", nil
 	}
-	text, err := s.ReadInput(path)
+	text, err := s.ReadText(path)
 	if err == nil && len(text) == 0 {
 		err = fault.New(fault.Invalid, "empty-file", "--%s: %s is empty", flag, path).Do("check the path")
 	}

@@ -86,15 +86,11 @@ func DrillRotation(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		password := ""
-		if q.passwordFile != "" {
-			b, err := s.ReadInput(q.passwordFile)
-			if err != nil {
-				return err
-			}
-			password = strings.TrimRight(string(b), "\r\n")
+		password, err := s.Password(q.passwordFile)
+		if err != nil {
+			return err
 		}
-		d := &drill{Session: s, ask: q, site: site, plan: p, password: password}
+		d := &drill{Session: s, ask: q, site: site, plan: p, password: string(password)}
 		return d.run()
 	})
 }

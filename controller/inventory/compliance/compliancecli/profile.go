@@ -2,7 +2,6 @@ package compliancecli
 
 import (
 	"path/filepath"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -50,12 +48,9 @@ func setProfile(a *cli.App) *cobra.Command {
 	c.Flags().StringVarP(&file, "file", "f", "", "the YAML file; - for standard input")
 	_ = c.MarkFlagRequired("file") // the flag exists
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		text, err := s.ReadInput(file)
+		text, err := s.ReadText(file)
 		if err != nil {
 			return err
-		}
-		if !utf8.Valid(text) {
-			return fault.New(fault.Invalid, "bad-encoding", "%s is not UTF-8", file).Do("save it as UTF-8")
 		}
 		r := op.SetComplianceProfile(profileName(s, args[0]), api.ComplianceDocument{Document: string(text), File: filepath.Base(file)})
 		return cli.PrintConfirmed(s, r, func(*cli.Session, api.ComplianceProfile) ui.View {

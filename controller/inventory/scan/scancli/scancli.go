@@ -99,7 +99,7 @@ func readTargets(s *cli.Session, c *cobra.Command) ([]string, error) {
 	if !c.Flags().Changed("file") {
 		return all, nil
 	}
-	data, err := cli.ReadFile(s.In, c.Flag("file").Value.String(), 8<<20)
+	data, err := cli.ReadTextFile(s.In, c.Flag("file").Value.String(), 8<<20)
 	if err != nil {
 		return nil, err
 	}

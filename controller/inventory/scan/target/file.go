@@ -10,9 +10,6 @@ import (
 	"strings"
 	"unicode"
 
-	encodings "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -30,11 +27,9 @@ var (
 	cleaner = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u00a0", " ", "\u200b", "", "\ufeff", "", "\x1a", "")
 )
 
-// ParseFile reads a list of targets, a hosts file, or a table with a header. It refuses the file at its first unclear line.
+// ParseFile reads a list of targets, a hosts file, or a table with a header, in UTF-8. It refuses the file at its first
+// unclear line.
 func ParseFile(data []byte) (all []Target, err error) {
-	if data, _, err = transform.Bytes(encodings.BOMOverride(transform.Nop), data); err != nil {
-		return nil, invalid("the file is not text").Do("save it as UTF-8")
-	}
 	lines := strings.Split(cleaner.Replace(string(data)), "\n")
 	first, columns := findHeader(lines)
 	for i := first; i < len(lines); i++ {

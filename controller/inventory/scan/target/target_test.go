@@ -15,7 +15,6 @@ func TestFilesAreReadAsPeopleWriteThem(t *testing.T) {
 		"a.example:443:10.2.0.7\na.example@[2001:db8::1]:1":         "a.example@10.2.0.7:443 a.example@[2001:db8::1]:1",
 		"a.example 443 8443\n10.2.0.1, 10.2.0.2":                    "a.example:443 a.example:8443 10.2.0.1 10.2.0.2",
 		"db1\nserver\ndb2":                                          "db1 server db2",
-		"\xff\xfed\x00b\x00":                                        "db",
 
 		"Our servers\nOwner;IP address;Port;SNI\n\"Ada;\nBob\";10.2.0.7;443;a.example\n;;;": "a.example@10.2.0.7:443",
 	} {

@@ -118,7 +118,7 @@ func activate(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		body, note := api.ActivateTokenRequest{}, "the configured PIN is tried once more; see `csm key hsm list`"
 		if file != "" {
-			share, err := s.ReadInput(file)
+			share, err := s.ReadText(file)
 			if err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -26,11 +27,19 @@ func split() *cobra.Command {
 	c.Flags().StringVar(&dir, "out-dir", ".", "folder for the shares")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		g := ui.Of(c)
-		secret, err := cli.ReadInput(g.In, append(args, "-")[0])
+		path := append(args, "-")[0]
+		data, err := cli.ReadInput(g.In, path)
+		if err != nil {
+			return err
+		}
+		defer clear(data)
+
+		secret, err := textfile.Decode(path, data)
 		if err != nil {
 			return err
 		}
 		defer clear(secret)
+
 		shares, err := shamir.Split(bytes.TrimRight(secret, "\r\n"), need, of)
 		if err != nil {
 			return err

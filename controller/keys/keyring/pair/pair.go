@@ -15,9 +15,8 @@ import (
 	"github.com/tink-crypto/tink-go/v2/hybrid/hpke"
 	"github.com/tink-crypto/tink-go/v2/insecurecleartextkeyset"
 	"github.com/tink-crypto/tink-go/v2/keyset"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -157,7 +156,7 @@ func (p *Pair) Receipt() ([]byte, error) {
 
 // ParseShare reads the line of a recovery share.
 func ParseShare(line []byte) (*Pair, error) {
-	plain, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), line) // Windows editors add a mark, or write UTF-16
+	plain := textfile.DecodeUnchecked(line)
 	defer clear(plain)
 
 	text, ok := bytes.CutPrefix(bytes.TrimSpace(plain), []byte(sharePrefix))

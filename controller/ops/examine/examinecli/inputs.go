@@ -117,7 +117,7 @@ func (c *command) readPassword(rc cqlshrc.Config) (err error) {
 	case l.User == "":
 		return usage("a password was given without a role", "add --user")
 	case c.passwordFile != "":
-		password, err = (&cli.Session{Global: c.Global}).Password(c.passwordFile)
+		password, err = cli.ReadPassword(c.In, c.passwordFile)
 	case rc.Password != "" && cmp.Or(rc.User, l.User) == l.User:
 		password = []byte(rc.Password)
 	case isFile && ui.Terminal(in):

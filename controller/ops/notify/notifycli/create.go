@@ -53,11 +53,11 @@ func destination(s *cli.Session) (body api.ChannelChange, err error) {
 		}
 		value, _ := flags.GetString(f.flag)
 		if strings.HasSuffix(f.flag, "-file") && value != "" {
-			content, err := s.ReadInput(value)
+			content, err := s.ReadText(value)
 			if err != nil {
 				return body, err
 			}
-			if value = strings.TrimSpace(strings.TrimPrefix(string(content), "\ufeff")); value == "" {
+			if value = strings.TrimSpace(string(content)); value == "" {
 				return body, fault.New(fault.Invalid, "empty-file", "the file of --%s is empty", f.flag).
 					Do("check its name and content")
 			}

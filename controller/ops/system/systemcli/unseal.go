@@ -25,7 +25,7 @@ func systemUnseal(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&file, "share", "", "file with your share, - for stdin")
 	_ = c.MarkFlagRequired("share")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		line, err := s.ReadInput(file)
+		line, err := s.ReadText(file)
 		if err != nil {
 			return err
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/pki/ceremony"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -153,12 +154,14 @@ func (m *meeting) readPIN(g *ui.Global) (pin []byte, err error) {
 		g.Say("PIN of the token (it is not shown):")
 		pin, err = term.ReadPassword(int(f.Fd()))
 	default:
-		pin, err = cli.ReadFile(g.In, "-", 1<<10)
+		if pin, err = cli.ReadFile(g.In, "-", 1<<10); err == nil {
+			pin, err = textfile.Decode("-", pin)
+		}
 	}
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Invalid, "no-pin", "the PIN cannot be read").Do("type it, or name its file: --pin file:/path")
 	}
-	return bytes.TrimRight(bytes.TrimPrefix(pin, []byte("\ufeff")), "\r\n"), nil
+	return bytes.TrimRight(pin, "\r\n"), nil
 }
 
 func run(a *cli.App) *cobra.Command {

@@ -38,7 +38,7 @@ func (t *keyTaking) prepare(s *cli.Session) error {
 			return fault.New(fault.Invalid, "no-out", "a key that is encrypted for another person goes into a file of its own").
 				Do("add --key-out FILE")
 		}
-		b, err := s.ReadInput(t.recipientFile)
+		b, err := s.ReadText(t.recipientFile)
 		if err != nil {
 			return err
 		}

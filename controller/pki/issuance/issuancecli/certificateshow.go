@@ -1,7 +1,6 @@
 package issuancecli
 
 import (
-	"bytes"
 	"os"
 	"strings"
 
@@ -74,12 +73,9 @@ func explain(g *ui.Global, path, passwordFile string) error {
 	if err != nil {
 		return err
 	}
-	var password []byte
-	if passwordFile != "" {
-		if password, err = cli.ReadInput(g.In, passwordFile); err != nil {
-			return err
-		}
-		password = bytes.TrimRight(password, "\r\n")
+	password, err := cli.ReadPassword(g.In, passwordFile)
+	if err != nil {
+		return err
 	}
 	items, err := inspect.Read(data, password, g.Now())
 	if fault.HasReason(err, "wrong-password") && passwordFile == "" {

@@ -139,14 +139,12 @@ func unwrap(data []byte) (out [][]byte, err error) {
 }
 
 func (s *source) store(f keystore.Format, data []byte, trusted bool) (out [][]byte, err error) {
-	var password []byte
-	if s.passwordFile != "" {
-		if password, err = cli.ReadInput(s.in, s.passwordFile); err != nil {
-			return nil, err
-		}
-		password = bytes.TrimRight(password, "\r\n")
-		defer clear(password)
+	password, err := cli.ReadPassword(s.in, s.passwordFile)
+	if err != nil {
+		return nil, err
 	}
+	defer clear(password)
+
 	if trusted {
 		anchors, err := keystore.DecodeTrustStore(f, data, password)
 		out = certificate.Raw(anchors)

@@ -45,7 +45,7 @@ func (k kind) diff(a *cli.App) *cobra.Command {
 			}
 		}
 		oldName := fmt.Sprintf("%s version %d", args[0], older.Version)
-		text := udiff.Unified(oldName, newName, older.Text, newer.Text)
+		text := udiff.Unified(oldName, newName, asRead(older.Text), asRead(newer.Text))
 		if err := s.Print(ui.View{Object: map[string]string{"from": oldName, "to": newName, "diff": text}, Text: text}); err != nil ||
 			text == "" {
 			return err
