@@ -99,8 +99,9 @@ func (p *Provider) post(ctx context.Context, e *endpoints, endpoint string, form
 	if err != nil {
 		return err
 	}
-	// The secret goes into the form wherever that is allowed, because providers disagree on how Basic encodes it.
-	inForm := secret != "" && slices.Contains(e.AuthMethods, "client_secret_post")
+	// Some providers enforce the client's registered method. Its default is Basic (RFC 7591, 2).
+	inForm := secret != "" && slices.Contains(e.AuthMethods, "client_secret_post") &&
+		!slices.Contains(e.AuthMethods, "client_secret_basic")
 	form.Set("client_id", p.config.ClientID)
 	if inForm {
 		form.Set("client_secret", secret)
