@@ -237,6 +237,37 @@ func TestRenewalInformationMovesClientsEarly(t *testing.T) {
 	c.postRefused(c.sign("new-order", replace), "new-order", "alreadyReplaced")
 }
 
+func TestReplacesCountsOnlyForTheAccountsOwnCertificate(t *testing.T) {
+	w := newWorld(t)
+	owner, other := w.registered(), w.registered()
+	id := renewalID(owner.obtain("a.apps.test"))
+
+	// The owner comes last: the orders before it must not have marked its certificate as replaced.
+	for _, step := range []struct {
+		name     string
+		by       client
+		replaces string
+		want     any
+	}{
+		{"an unknown certificate", owner, "AAAA.AQIDBAUGBwgJCgsMDQ4PEA", nil},
+		{"another account's certificate", other, id, nil},
+		{"its own certificate", owner, id, id},
+	} {
+		c := step.by
+		payload := `{"identifiers":[{"type":"dns","value":"a.apps.test"}],"replaces":"` + step.replaces + `"}`
+		status, order := c.post(c.sign("new-order", payload), "new-order")
+		if status != http.StatusCreated {
+			t.Fatalf("%s: got %d %v, want an order", step.name, status, order)
+		}
+		if order["replaces"] != step.want {
+			t.Errorf("%s: got replaces %v, want %v", step.name, order["replaces"], step.want)
+		}
+
+		c.prove(order["authorizations"].([]any)[0].(string))
+		must(c.finalize(&acme.Order{FinalizeURL: order["finalize"].(string)}, newKey(elliptic.P384()), "a.apps.test"))
+	}
+}
+
 func (c client) url(path string) string {
 	return strings.TrimSuffix(c.DirectoryURL, "directory") + path
 }

@@ -136,11 +136,12 @@ func (e *Endpoint) newOrder(ctx context.Context, q *request) (response, error) {
 	if err := e.Issuance.CheckNodeNames(ctx, q.directory.Tenant, app, names, ""); err != nil { // spares the client the challenges
 		return response{}, err
 	}
-	if err := e.checkReplaces(ctx, q, in.Replaces, names); err != nil {
+	replaces, err := e.acceptedReplaces(ctx, q, in.Replaces, names)
+	if err != nil {
 		return response{}, err
 	}
 	now := e.Env.Clock.Now().UTC()
-	o := acme.Order{ID: acme.NewOrderID(now), Replaces: in.Replaces, ExpireTime: now.Add(acme.OrderLifetime)}
+	o := acme.Order{ID: acme.NewOrderID(now), Replaces: replaces, ExpireTime: now.Add(acme.OrderLifetime)}
 	for _, name := range slices.Concat(names.DNS, names.IPStrings()) {
 		o.Authorizations = append(o.Authorizations, acme.Authorization{Name: name, Status: acme.Pending})
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/acme"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 const (
@@ -56,20 +57,26 @@ func (e *Endpoint) getRenewalInfo(ctx context.Context, q *request) (response, er
 	return response{retryAfter: askAgainAfter, body: map[string]any{"suggestedWindow": window}}, err
 }
 
-// checkReplaces implements RFC 9773, 5. Apply refuses a certificate that was replaced before.
-func (e *Endpoint) checkReplaces(ctx context.Context, q *request, id string, names certificate.Names) error {
+// acceptedReplaces returns the identifier that an order records as replaced (RFC 9773, 5), or "". Apply refuses a
+// certificate that was replaced before.
+//
+// It ignores a certificate that is unknown or another account's. A client sends one after a restore or a change of
+// server, and lego would repeat a refused order at every renewal.
+func (e *Endpoint) acceptedReplaces(ctx context.Context, q *request, id string, names certificate.Names) (string, error) {
 	if id == "" {
-		return nil
+		return "", nil
 	}
+
 	c, err := e.findCertificate(ctx, q, id, time.Time{})
-	if err != nil {
-		return err
+	switch {
+	case fault.HasReason(err, "no-certificate"):
+		return "", nil
+	case err != nil:
+		return "", err
+	case c.Actor != q.account.Actor():
+		return "", nil
+	case c.Names.Missing(names).Equal(names):
+		return "", malformed("the order shares no name with the certificate to replace; order without replaces")
 	}
-	if c.Actor != q.account.Actor() {
-		return unauthorized("the certificate to replace is another account's; order without replaces")
-	}
-	if c.Names.Missing(names).Equal(names) {
-		return malformed("the order shares no name with the certificate to replace; order without replaces")
-	}
-	return nil
+	return id, nil
 }
