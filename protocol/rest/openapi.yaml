@@ -7693,6 +7693,67 @@ components:
             - array
             - "null"
       type: object
+    HandOverBody:
+      additionalProperties: false
+      dependentRequired:
+        password:
+          - superuser
+        superuser:
+          - password
+      properties:
+        password:
+          description: neither stored nor logged; without it, CSM's own roles stay
+          examples:
+            - secret
+          maxLength: 1024
+          type: string
+        superuser:
+          examples:
+            - admin
+          maxLength: 128
+          type: string
+      type: object
+    HandedOverRoles:
+      additionalProperties: false
+      properties:
+        dropped:
+          description: CSM's own roles
+          examples:
+            - - csm
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        ended:
+          description: personal and temporary logins, which end early
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        kept:
+          description: the roles that CSM has managed, which keep their access
+          examples:
+            - - orders
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        left:
+          description: CSM's own roles that a superuser should drop, if the ring has them
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - dropped
+        - left
+        - ended
+        - kept
+      type: object
     Health:
       additionalProperties: false
       properties:
@@ -8040,6 +8101,13 @@ components:
             - one-way
             - mutual
           type: string
+        keptFiles:
+          description: what CSM leaves on the host; absent until the agent has learned of a release
+          items:
+            $ref: '#/components/schemas/KeptFile'
+          type:
+            - array
+            - "null"
         listenAddress:
           type: string
         nativePort:
@@ -9111,6 +9179,24 @@ components:
         - have
         - need
         - rotating
+      type: object
+    KeptFile:
+      additionalProperties: false
+      properties:
+        path:
+          type: string
+        purpose:
+          description: Cassandra or Medusa needs all but note and agent
+          enum:
+            - store
+            - jmx-logins
+            - medusa
+            - note
+            - agent
+          type: string
+      required:
+        - path
+        - purpose
       type: object
     Key:
       additionalProperties: false
@@ -14470,6 +14556,16 @@ components:
       required:
         - port
         - node
+      type: object
+    PreparedRelease:
+      additionalProperties: false
+      properties:
+        horizonTime:
+          description: renew the nodes and bundles that expire before this time; Medusa and csm app refresh do so by themselves
+          format: date-time
+          type: string
+      required:
+        - horizonTime
       type: object
     PrivateKey:
       additionalProperties: false
@@ -41060,6 +41156,58 @@ paths:
       tags:
         - clusters
       x-csm-permission: cluster:growTrust
+  /v1/tenants/{tenant}/clusters/{cluster}:handOver:
+    post:
+      operationId: handOverCluster
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/HandOverBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/HandedOverRoles'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Drop CSM's own roles from a released cluster, and leave it the other roles and its bundles
+      tags:
+        - clusters
+      x-csm-permission: cluster:release
   /v1/tenants/{tenant}/clusters/{cluster}:issueLoaderCertificate:
     post:
       operationId: issueLoaderCertificate
@@ -41294,6 +41442,51 @@ paths:
       tags:
         - clusters
       x-csm-permission: cluster:onboard
+  /v1/tenants/{tenant}/clusters/{cluster}:prepareRelease:
+    post:
+      operationId: prepareClusterRelease
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PreparedRelease'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Give the nodes and bundles of a cluster long certificates at each renewal, for three days
+      tags:
+        - clusters
+      x-csm-permission: cluster:release
   /v1/tenants/{tenant}/clusters/{cluster}:proveProtections:
     post:
       operationId: proveProtections

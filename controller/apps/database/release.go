@@ -9,9 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
-	"github.com/cassandra-security-manager/csm/shared/fault"
-
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // checkManaged refuses a released cluster. CSM still ends access there until the hand-over, but gives none.

@@ -28,6 +28,9 @@ func (s *Service) Update(ctx context.Context, name string, edit func(*roles.Spec
 	if err := r.checkChangeable(); err != nil {
 		return r, err
 	}
+	if err := s.checkManaged(ctx, resource.Parent(name)); err != nil {
+		return r, err
+	}
 	edit(&r.Spec)
 	want, err := s.checkRole(ctx, resource.Parent(name), r.Spec, r.desired)
 	if err != nil {

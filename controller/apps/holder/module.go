@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -124,11 +125,9 @@ func ForgetBundles(a *state.Apply, bundles []string) error {
 		return err
 	}
 
-	for _, name := range names {
-		if _, err := a.Exec(`DELETE FROM holders WHERE name = ?`, name); err != nil {
-			return err
-		}
+	for _, name := range names[:min(len(names), bundle.MaxAnnounced)] {
 		a.Touch(state.Deleted, name)
 	}
-	return nil
+	_, err = a.Exec(`DELETE FROM holders WHERE bundle IN (SELECT value FROM json_each(?))`, string(list))
+	return err
 }

@@ -18,7 +18,7 @@ import (
 func Cluster(a *cli.App) *cobra.Command {
 	return cli.Group("cluster", "Clusters: add, adopt, secure, freeze; trusted CAs and pod rules",
 		clusterList(a), clusterGet(a), clusterCreate(a), clusterUpdate(a), joinCommand(a),
-		joinTokens(a), revokeToken(a), clusterOnboard(a), clusterRelease(a), clusterReadiness(a), clusterHealth(a),
+		joinTokens(a), revokeToken(a), clusterOnboard(a), clusterReadiness(a), clusterHealth(a),
 		clusterKeepNames(a), forgetCommand(a, "cluster"), FreezeCommand(a, "cluster", "freeze"), FreezeCommand(a, "cluster", "unfreeze"))
 }
 

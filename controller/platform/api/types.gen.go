@@ -1838,6 +1838,18 @@ type GroupChangeBody struct {
 	Remove []string `json:"remove,omitzero"`
 }
 
+type HandOverBody struct {
+	Password  string `json:"password,omitzero"` // neither stored nor logged; without it, CSM's own roles stay
+	Superuser string `json:"superuser,omitzero"`
+}
+
+type HandedOverRoles struct {
+	Dropped []string `json:"dropped"` // CSM's own roles
+	Ended   []string `json:"ended"`   // personal and temporary logins, which end early
+	Kept    []string `json:"kept"`    // the roles that CSM has managed, which keep their access
+	Left    []string `json:"left"`    // CSM's own roles that a superuser should drop, if the ring has them
+}
+
 type Health struct {
 	Checks []Check `json:"checks,omitzero"` // with verbose
 	Ok     bool    `json:"ok"`
@@ -1938,22 +1950,23 @@ type InstallIssuerRequest struct {
 }
 
 type Instance struct {
-	Allows           []string  `json:"allows,omitzero"` // what agent.yaml allows: edit, restart and, in a cluster with protections, repair
-	BroadcastAddress string    `json:"broadcastAddress,omitzero"`
-	ClusterName      string    `json:"clusterName,omitzero"`
-	ConfigPath       string    `json:"configPath,omitzero"`
-	Datacenter       string    `json:"datacenter,omitzero"`
-	Findings         []Finding `json:"findings,omitzero"`
-	HostID           string    `json:"hostId,omitzero"`
-	InternodeTLS     string    `json:"internodeTls,omitzero"` // as cassandra.yaml sets it; absent if unknown (known values: none, one-way, mutual)
-	ListenAddress    string    `json:"listenAddress,omitzero"`
-	NativePort       int       `json:"nativePort,omitzero"`
-	Rack             string    `json:"rack,omitzero"`
-	Reload           *Reload   `json:"reload,omitzero"` // how Cassandra is made to read its stores again
-	RpcAddress       string    `json:"rpcAddress,omitzero"`
-	Running          bool      `json:"running"`
-	StoragePort      int       `json:"storagePort,omitzero"`
-	Version          string    `json:"version,omitzero"`
+	Allows           []string   `json:"allows,omitzero"` // what agent.yaml allows: edit, restart and, in a cluster with protections, repair
+	BroadcastAddress string     `json:"broadcastAddress,omitzero"`
+	ClusterName      string     `json:"clusterName,omitzero"`
+	ConfigPath       string     `json:"configPath,omitzero"`
+	Datacenter       string     `json:"datacenter,omitzero"`
+	Findings         []Finding  `json:"findings,omitzero"`
+	HostID           string     `json:"hostId,omitzero"`
+	InternodeTLS     string     `json:"internodeTls,omitzero"` // as cassandra.yaml sets it; absent if unknown (known values: none, one-way, mutual)
+	KeptFiles        []KeptFile `json:"keptFiles,omitzero"`    // what CSM leaves on the host; absent until the agent has learned of a release
+	ListenAddress    string     `json:"listenAddress,omitzero"`
+	NativePort       int        `json:"nativePort,omitzero"`
+	Rack             string     `json:"rack,omitzero"`
+	Reload           *Reload    `json:"reload,omitzero"` // how Cassandra is made to read its stores again
+	RpcAddress       string     `json:"rpcAddress,omitzero"`
+	Running          bool       `json:"running"`
+	StoragePort      int        `json:"storagePort,omitzero"`
+	Version          string     `json:"version,omitzero"`
 }
 
 type InventoryEndpoint struct {
@@ -2211,6 +2224,11 @@ type KEK struct {
 	State      string    `json:"state"`               // sealed: the controller runs and cannot use its keys; offline: the recovery share, which no controller holds (known values: open, sealed, offline)
 	StateTime  time.Time `json:"stateTime,omitzero"`  // sealed since
 	Waiting    bool      `json:"waiting,omitzero"`    // the recovery share waits on the controllers until a person proves its receipt
+}
+
+type KeptFile struct {
+	Path    string `json:"path"`
+	Purpose string `json:"purpose"` // Cassandra or Medusa needs all but note and agent (known values: store, jmx-logins, medusa, note, agent)
 }
 
 type Key struct {
@@ -3045,6 +3063,10 @@ type PortToWithdraw struct {
 type PortVerifier struct {
 	Node string `json:"node"` // the store's own node if no neighbour could check the port
 	Port Port   `json:"port"`
+}
+
+type PreparedRelease struct {
+	HorizonTime time.Time `json:"horizonTime"` // renew the nodes and bundles that expire before this time; Medusa and csm app refresh do so by themselves
 }
 
 type PrivateKey struct {

@@ -52,6 +52,12 @@ func Send[R any](s *Session, r op.Request[R]) (R, json.RawMessage, error) {
 	return sendBy(r, s.sendChange)
 }
 
+// Try lets a controller validate a change, and returns what it would answer. It changes nothing, and prints nothing.
+func Try[R any](s *Session, r op.Request[R]) (R, error) {
+	result, _, err := sendBy(r, func(q call) (*answer, error) { return s.do(withFlag(q, "validateOnly")) })
+	return result, err
+}
+
 // SendConfirmed shows the controller's plan for a change, and requests the change once the user has confirmed it.
 func SendConfirmed[R any](s *Session, r op.Request[R]) (result R, raw json.RawMessage, err error) {
 	if err := ConfirmRequest(s, r); err != nil {

@@ -3,6 +3,7 @@ package bundlecli
 import (
 	"crypto"
 	"crypto/rand"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -88,8 +89,22 @@ func renew(a *cli.App) *cobra.Command {
 
 // Create makes a bundle with a key from this machine, and saves it in a new file.
 func Create(s *cli.Session, body api.NewBundleBody, path string) error {
-	d := delivery{output: output{path: path}}
-	if err := d.prepare(body.ID); err != nil {
+	return saveNew(s, output{path: path}, body.ID, func(csr string) op.Request[api.Bundle] {
+		body.CSR = csr
+		return op.CreateBundle(s.TenantName(), body)
+	})
+}
+
+// Renew is Create for the next version of a bundle, given by its full name. It replaces the file.
+func Renew(s *cli.Session, name string, overlap time.Duration, path string) error {
+	return saveNew(s, output{path: path, replace: true}, resource.Last(name), func(csr string) op.Request[api.Bundle] {
+		return op.RenewBundle(name, api.RenewBundleBody{Overlap: overlap.Round(time.Second).String(), CSR: csr, AllowUnrevocable: true})
+	})
+}
+
+func saveNew(s *cli.Session, to output, id string, request func(csr string) op.Request[api.Bundle]) error {
+	d := delivery{output: to}
+	if err := d.prepare(id); err != nil {
 		return err
 	}
 
@@ -97,8 +112,7 @@ func Create(s *cli.Session, body api.NewBundleBody, path string) error {
 	if err != nil {
 		return err
 	}
-	body.CSR = csr
-	b, _, err := cli.Send(s, op.CreateBundle(s.TenantName(), body))
+	b, _, err := cli.Send(s, request(csr))
 	if err != nil {
 		return err
 	}

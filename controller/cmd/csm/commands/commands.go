@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlecli"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/databasecli"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/gatewaycli"
+	"github.com/cassandra-security-manager/csm/controller/apps/handover/handovercli"
 	"github.com/cassandra-security-manager/csm/controller/apps/holder/holdercli"
 	"github.com/cassandra-security-manager/csm/controller/apps/refresh/refreshcli"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditcli"
@@ -69,7 +70,8 @@ func Root() *cobra.Command {
 		under(auditcli.Command, archivecli.Command),
 		tenantcli.Command,
 		approvalcli.Command,
-		under(adoptcli.Cluster, secure, fleetcli.Trust, fleetcli.Reissue, podscli.Command, podscli.AddAgent, peerscli.Command, orderscli.SetCQLCA),
+		under(adoptcli.Cluster, secure, fleetcli.Trust, fleetcli.Reissue, podscli.Command, podscli.AddAgent, peerscli.Command, orderscli.SetCQLCA,
+			handovercli.Command),
 		under(fleetcli.Node, fleetcli.Request, pushcli.Command),
 		fleetcli.Why,
 		accesscli.App(fleetcli.AppClients, refreshcli.Command, holdercli.Command),

@@ -2047,6 +2047,11 @@ func GrowClusterTrust(name string, body api.Why) Request[api.Cluster] {
 	return request[api.Cluster]("POST", named(name, ":growTrust", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
+// HandOverCluster: Drop CSM's own roles from a released cluster, and leave it the other roles and its bundles.
+func HandOverCluster(name string, body api.HandOverBody) Request[api.HandedOverRoles] {
+	return request[api.HandedOverRoles]("POST", named(name, ":handOver", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
 // IssueLoaderCertificate: Issue a short-lived certificate with which sstableloader streams to the internode ports.
 func IssueLoaderCertificate(name string, body api.LoaderRequest) Request[api.LoaderCertificate] {
 	return request[api.LoaderCertificate]("POST", named(name, ":issueLoaderCertificate", "tenants/{tenant}/clusters/{cluster}"), body, nil)
@@ -2065,6 +2070,11 @@ func LowerProtections(name string, body api.ProtectionsToLower) Request[api.Clus
 // OnboardCluster: Add the cluster's CA to truststores that use another CA, one node at a time; certificates stay.
 func OnboardCluster(name string, body api.Why) Request[api.Cluster] {
 	return request[api.Cluster]("POST", named(name, ":onboard", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
+// PrepareClusterRelease: Give the nodes and bundles of a cluster long certificates at each renewal, for three days.
+func PrepareClusterRelease(name string) Request[api.PreparedRelease] {
+	return request[api.PreparedRelease]("POST", named(name, ":prepareRelease", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
 // ProveProtections: Ask the agents to try each required protection now.

@@ -1944,6 +1944,11 @@ func (m Methods) GrowClusterTrust(ctx context.Context, tenant, cluster string, b
 	return callJSON[Cluster](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:growTrust", tenant, cluster), body, opts)
 }
 
+// HandOverCluster: Drop CSM's own roles from a released cluster, and leave it the other roles and its bundles.
+func (m Methods) HandOverCluster(ctx context.Context, tenant, cluster string, body HandOverBody, opts ...option.Option) (*HandedOverRoles, error) {
+	return callJSON[HandedOverRoles](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:handOver", tenant, cluster), body, opts)
+}
+
 // IssueLoaderCertificate: Issue a short-lived certificate with which sstableloader streams to the internode ports.
 func (m Methods) IssueLoaderCertificate(ctx context.Context, tenant, cluster string, body LoaderRequest, opts ...option.Option) (*LoaderCertificate, error) {
 	return callJSON[LoaderCertificate](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:issueLoaderCertificate", tenant, cluster), body, opts)
@@ -1962,6 +1967,11 @@ func (m Methods) LowerProtections(ctx context.Context, tenant, cluster string, b
 // OnboardCluster: Add the cluster's CA to truststores that use another CA, one node at a time; certificates stay.
 func (m Methods) OnboardCluster(ctx context.Context, tenant, cluster string, body Why, opts ...option.Option) (*Cluster, error) {
 	return callJSON[Cluster](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:onboard", tenant, cluster), body, opts)
+}
+
+// PrepareClusterRelease: Give the nodes and bundles of a cluster long certificates at each renewal, for three days.
+func (m Methods) PrepareClusterRelease(ctx context.Context, tenant, cluster string, opts ...option.Option) (*PreparedRelease, error) {
+	return callJSON[PreparedRelease](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:prepareRelease", tenant, cluster), nil, opts)
 }
 
 // ProveProtections: Ask the agents to try each required protection now.
