@@ -51,6 +51,7 @@ full)
   [ -e /usr/include/sqlite3.h ] || missing+=(libsqlite3-dev)
   need qemu-aarch64 qemu-user
   need rpm rpm
+  need faketime faketime
   need unzip unzip
   need haproxy haproxy
   need podman podman

@@ -99,9 +99,18 @@ func (p *Provider) post(ctx context.Context, e *endpoints, endpoint string, form
 	if err != nil {
 		return err
 	}
-	// Some providers enforce the client's registered method. Its default is Basic (RFC 7591, 2).
-	inForm := secret != "" && slices.Contains(e.AuthMethods, "client_secret_post") &&
-		!slices.Contains(e.AuthMethods, "client_secret_basic")
+
+	// Some providers enforce the client's registered method, whose default is Basic (RFC 7591, 2). A client that is refused has used up no code.
+	takesForm := secret != "" && slices.Contains(e.AuthMethods, "client_secret_post")
+	if !takesForm || slices.Contains(e.AuthMethods, "client_secret_basic") {
+		if err := p.postWith(ctx, e, endpoint, form, secret, false, out); !takesForm || !hasCode(err, "invalid_client") {
+			return err
+		}
+	}
+	return p.postWith(ctx, e, endpoint, form, secret, true, out)
+}
+
+func (p *Provider) postWith(ctx context.Context, e *endpoints, endpoint string, form url.Values, secret string, inForm bool, out any) error {
 	form.Set("client_id", p.config.ClientID)
 	if inForm {
 		form.Set("client_secret", secret)

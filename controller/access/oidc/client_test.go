@@ -35,3 +35,18 @@ func TestTheSecretGoesIntoTheFormOnlyIfTheProviderLacksBasic(t *testing.T) {
 		}
 	}
 }
+
+func TestAClientThatIsRegisteredForTheFormLogsIn(t *testing.T) {
+	t.Setenv("OIDC_TEST_SECRET", "sesame")
+	f := newFaultyProvider(t)
+	f.config.ClientSecret = "env:OIDC_TEST_SECRET"
+	f.answers["/token"] = func(w http.ResponseWriter, r *http.Request) {
+		if r.PostFormValue("client_secret") != "sesame" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+		_ = json.NewEncoder(w).Encode(map[string]string{"error": "invalid_client"})
+	}
+
+	e := &endpoints{client: f.server.Client(), metadata: metadata{AuthMethods: []string{"client_secret_basic", "client_secret_post"}}}
+	must(t, f.post(t.Context(), e, f.server.URL+"/token", url.Values{}, &struct{}{}))
+}

@@ -35,6 +35,8 @@ type Capabilities struct {
 	Warnings     []string `json:"warnings,omitempty"`
 	// Partial is set if some node did not answer. bundle.ReadUses reads it by its JSON name.
 	Partial bool `json:"partial,omitempty"`
+	// OneReplicaReaders are the first few nodes of larger data centres that read roles from one replica.
+	OneReplicaReaders []string `json:"oneReplicaReaders,omitempty"`
 }
 
 // nodeSettings are the settings of a node, or why they are unknown.
@@ -120,6 +122,12 @@ func judge(nodes []nodeSettings) (c Capabilities, err error) {
 	if len(vulnerable) > 0 {
 		c.Warnings = append(c.Warnings, "CVE-2026-27314: before Cassandra 5.0.7, a role that may create roles can map a certificate to a "+
 			"superuser; upgrade "+firstFew(vulnerable))
+	}
+	if weak := weakWriters(nodes); len(weak) > 0 {
+		c.Warnings = append(c.Warnings, "a node can miss a revocation; set auth_write_consistency_level to EACH_QUORUM on "+firstFew(weak))
+	}
+	if c.Login != LoginNone {
+		c.OneReplicaReaders = few(oneReplicaReaders(nodes))
 	}
 	if c.EndsWithin > slowCaches {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("access ends up to %s late; lower roles_validity and permissions_validity", c.EndsWithin))

@@ -44,6 +44,8 @@ type Status struct {
 	Broad       string     `json:"broad,omitempty"`
 	Mismatches  []Mismatch `json:"mismatches,omitempty"`
 	Replication Weakness   `json:"replication,omitzero"`
+	// RepairPercent is how far the leader has come with a repair of system_auth. It is nil if none is under way.
+	RepairPercent *int `json:"repairPercent,omitempty"`
 	// MayReplicate is set if CSM's role may alter and repair system_auth.
 	MayReplicate bool `json:"mayReplicate,omitempty"`
 	// DefaultPassword is set if the role cassandra has it, and no agent is trying it.

@@ -154,6 +154,8 @@ func (c Connection) Conditions(counts RoleCounts) (out []health.Condition) {
 		c.superuserCondition(),
 		c.undroppedCondition(),
 		c.replicationCondition(),
+		c.repairCondition(),
+		c.oneReplicaCondition(),
 		c.settingsCondition(),
 		problem(broadAccess, c.Status.Broad).Fix("{} finds the permissions that they use", "csm db observe"+flag+" --for 7d"),
 		problem(groupRemovalHeld, firstFew(held)).

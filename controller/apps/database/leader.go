@@ -138,6 +138,7 @@ func (s *Service) forgetEnded(states map[task]*taskState, due map[task]uint64) {
 			delete(states, t)
 			s.Panicked.Forget(t.String())
 			s.replicaProgress.Delete(t.cluster)
+			s.repairs.Delete(t.cluster)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
@@ -12,6 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
+
+// oneReplicaRepairEvery stands in for the read repair of a quorum, while some node of a larger data centre reads one replica.
+const oneReplicaRepairEvery = time.Minute
 
 // maxReplicationSteps is above the length of any plan.
 const maxReplicationSteps = 6
@@ -23,6 +27,8 @@ var eventReplicate = events.Type{Name: "database.replicate", Severity: events.Me
 type replicaProgress struct {
 	// repaired describes the layout of the last complete repair. problem is the last failure that was logged.
 	repaired, problem string
+	// repairTime is when that repair ended.
+	repairTime time.Time
 }
 
 // keepsReplicas reports whether a cluster's protections include the replicas of system_auth.
@@ -61,19 +67,26 @@ func (s *Service) followMembers(ctx context.Context, cluster string) error {
 
 	stored, _ := s.replicaProgress.Load(cluster)
 	last, _ := stored.(replicaProgress)
-	now := replicaProgress{repaired: last.repaired}
+	now := replicaProgress{repaired: last.repaired, repairTime: last.repairTime}
+	if len(r.Status.OneReplicaReaders) > 0 && s.Clock.Since(last.repairTime) > oneReplicaRepairEvery {
+		now.repaired = ""
+	}
+
+	wasRepaired := now.repaired
 	err = r.Any(ctx, r.contactPoints, func(c *ringdb.Conn) error {
 		return s.newReplicator(c, cluster, systemActor, r.contactPoints).run(ctx, &now)
 	})
 	if err != nil {
 		now.problem = describe(err)
+	} else if now.repaired != wasRepaired {
+		now.repairTime = s.Clock.Now()
 	}
 	s.replicaProgress.Store(cluster, now)
 
 	switch {
 	case err != nil && now.problem == last.problem:
 		return errUnfinished
-	case err != nil || now == last:
+	case err != nil || now.repaired == last.repaired && last.problem == "":
 		return err
 	}
 	return s.Survey(ctx, cluster)
@@ -106,7 +119,7 @@ func (s *Service) Replicate(ctx context.Context, cluster, actor string, session 
 // replicator holds the effects of a plan.
 type replicator struct {
 	read   func(context.Context) (layout, error)
-	repair func(context.Context) error
+	repair func(ctx context.Context, layout string) error
 	alter  func(ctx context.Context, cql string) error
 }
 
@@ -129,7 +142,8 @@ func (s *Service) newReplicator(c *ringdb.Conn, cluster, actor string, agents []
 		}
 		return err
 	}
-	return replicator{read: read, repair: c.RepairAuth, alter: alter}
+	repair := func(ctx context.Context, layout string) error { return s.repair(ctx, c, cluster, layout) }
+	return replicator{read: read, repair: repair, alter: alter}
 }
 
 // run reads the ring again after each repair and statement, so it never acts on an old layout.
@@ -143,7 +157,7 @@ func (r replicator) run(ctx context.Context, progress *replicaProgress) error {
 		steps, present := l.Plan(), fmt.Sprint(l.Options, l.hosts)
 		switch {
 		case progress.repaired != present && l.Repairable() && (len(steps) == 0 || steps[0].RepairFirst):
-			if err := r.repair(ctx); err != nil {
+			if err := r.repair(ctx, present); err != nil {
 				return fmt.Errorf("repair system_auth: %w", err)
 			}
 			progress.repaired = present

@@ -20,7 +20,7 @@ func TestAnInterruptedRepairIsRepeatedOnce(t *testing.T) {
 	var failure error
 	r := replicator{
 		read: func(context.Context) (layout, error) { return l, nil },
-		repair: func(context.Context) error {
+		repair: func(context.Context, string) error {
 			calls = append(calls, "repair")
 			return failure
 		},

@@ -60,6 +60,8 @@ type Service struct {
 	paces sync.Map
 	// replicaProgress holds a replicaProgress for each secured cluster.
 	replicaProgress sync.Map
+	// repairs holds a keptRepair for each cluster whose repair has not ended.
+	repairs sync.Map
 	// agentsChecks holds an agentsCheck for each cluster with an ended node.
 	agentsChecks sync.Map
 }

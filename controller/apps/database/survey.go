@@ -65,7 +65,10 @@ func (s *Service) surveyOnce(ctx context.Context, cluster string) error {
 		return err
 	}
 	status, used := c.Status, map[string]int{}
-	status.Problem, status.LoginRefused = "", false
+	status.Problem, status.LoginRefused, status.RepairPercent = "", false, nil
+	if percent, isLong := s.RepairPercent(cluster); isLong {
+		status.RepairPercent = &percent
+	}
 
 	problem := s.inspect(ctx, cluster, &status, used)
 	if ctx.Err() != nil {

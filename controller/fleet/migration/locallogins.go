@@ -11,6 +11,7 @@ import (
 )
 
 // The stage StageLocalLogins sets auth_read_consistency_level in small data centres; package authreads says why.
+// StageQuorumLogins takes that back in one that has grown.
 
 func (f facts) isInSmallDatacenter(node string) bool {
 	return f.datacenterSizes[node] <= authreads.SmallDatacenter
@@ -88,6 +89,27 @@ func (r *run) localLoginsFrom(f facts, m *member) int {
 		return 0
 	case m.Origin.HasLogins() && *r.settingsAt(m, tlschange.Accept) != m.Origin:
 		return tlschange.Accept
+	}
+	return tlschange.Require
+}
+
+func (d *draft) whyNoQuorumLogins() string {
+	if !d.isRelease13 {
+		return finalizeFirst
+	}
+	return ""
+}
+
+// hadLocalLogins is false where an operator has chosen the level for a large data centre. CSM changes that only on request.
+func (d *draft) hadLocalLogins() bool {
+	return d.requires(tlschange.LocalLogins) || slices.ContainsFunc(d.history, func(r *run) bool {
+		return slices.Contains(r.Spec.Doors, StageLocalLogins)
+	})
+}
+
+func (r *run) quorumLoginsFrom(f facts, m *member) int {
+	if f.isInSmallDatacenter(m.node) || m.Origin.AuthReads != authreads.OneReplica {
+		return 0
 	}
 	return tlschange.Require
 }

@@ -118,6 +118,36 @@ func TestLocalLoginsBindADatacenterOnlyWhileItIsSmall(t *testing.T) {
 	}
 }
 
+func TestADatacenterThatHasOutgrownTwoNodesReadsAQuorumAgain(t *testing.T) {
+	r := inDatacenters(t, stock, quorum, "dc1", "dc1", "dc2", "dc2")
+	r.secureAll()
+	third := *tlschange.FromProto(r.nodes[2].facts.Running)
+	third.AuthReads = quorum
+	r.join(third).Instance.Datacenter = "dc2"
+	r.turn()
+
+	r.restarts = nil
+	r.start()
+	r.until(migration.Done)
+
+	r.restarted("n3 n4")
+	r.readRolesAt(one, one, quorum, quorum, quorum)
+	if got := r.plan().Secure.Restarts; got != 0 {
+		t.Errorf("restarts of a further run: got %d, want none", got)
+	}
+}
+
+func TestAnOperatorsLevelInALargeDatacenterChangesOnlyOnRequest(t *testing.T) {
+	r := inDatacenters(t, stock, one, "dc1", "dc1", "dc1")
+	r.secureAll()
+	r.readRolesAt(one, one, one)
+
+	r.spec.Add = []string{migration.StageQuorumLogins}
+	r.start()
+	r.until(migration.Done)
+	r.readRolesAt(quorum, quorum, quorum)
+}
+
 func TestALevelThatTheRingHasAlreadyBecomesAProtection(t *testing.T) {
 	r := inDatacenters(t, stock, one, "dc1", "dc1")
 	r.secureAll()

@@ -86,6 +86,8 @@ type member struct {
 	Weakened bool `json:",omitempty"`
 	// LocalLoginsFrom is the first level with StageLocalLogins, or 0 if the stage leaves the node alone.
 	LocalLoginsFrom int `json:",omitempty"`
+	// QuorumLoginsFrom is the same for StageQuorumLogins.
+	QuorumLoginsFrom int `json:",omitempty"`
 	// RestorePortFrom is the same for the stage restore-port.
 	RestorePortFrom int `json:",omitempty"`
 	// KeepsQuorum is true if the plan has promised that the node's restart is no outage, and the operator has not given that up.

@@ -20,6 +20,7 @@ const (
 	StageRetire       = "retire"
 	StageEndpoints    = tlschange.Endpoints
 	StageLocalLogins  = tlschange.LocalLogins
+	StageQuorumLogins = "quorum-logins"
 	StageOwnSuperuser = "csm-superuser"
 	StageChosenAccess = "chosen-access"
 
@@ -238,6 +239,19 @@ func optionalStages() []stage {
 			return s
 		},
 		protections: []string{tlschange.LocalLogins},
+	}, {
+		name:      StageQuorumLogins,
+		title:     "read roles at a quorum again, where a data centre has outgrown two nodes",
+		obstacle:  (*draft).whyNoQuorumLogins,
+		isDefault: (*draft).hadLocalLogins,
+		isRare:    true,
+		concerns:  (*run).quorumLoginsFrom,
+		from:      func(m *member) *int { return &m.QuorumLoginsFrom },
+		isInPlace: func(*draft) bool { return false }, // the default level needs no protection
+		set: func(_ *run, s settings, _ int) settings {
+			s.AuthReads = authreads.Default
+			return s
+		},
 	}, {
 		name:      tlschange.RestorePort,
 		title:     "set ssl_storage_port to the internode port, for Medusa's restore by sstableloader",

@@ -3,6 +3,7 @@
 package plainring
 
 import (
+	"bytes"
 	"bufio"
 	"context"
 	"fmt"
@@ -26,6 +27,8 @@ type Relay struct {
 	Address netip.Addr
 	// CutTLS makes it hang up on each TLS handshake. That is the one failure after which Cassandra 5.0 tries plaintext.
 	CutTLS atomic.Bool
+	// Delay, in nanoseconds, holds back all that peers send to the node. It is thus the round trip of each message.
+	Delay atomic.Int64
 
 	node     *ring.Node
 	mu       sync.Mutex
@@ -88,7 +91,7 @@ func (r *Relay) forward(peer net.Conn) {
 	}
 	// Either direction's end closes both, and its error is the end of a connection.
 	go func() {
-		_, _ = io.Copy(node, from)
+		r.copyLate(node, from)
 		node.Close()
 	}()
 
@@ -96,4 +99,30 @@ func (r *Relay) forward(peer net.Conn) {
 	r.links.Store(l, nil)
 	defer r.links.Delete(l)
 	_, _ = io.Copy(peer, io.TeeReader(node, l))
+}
+
+// copyLate delays each piece by the same time, however many are under way. It returns when either side fails.
+func (r *Relay) copyLate(to net.Conn, from io.Reader) {
+	type piece struct {
+		data []byte
+		due  time.Time
+	}
+	pieces := make(chan piece, 4096)
+	go func() {
+		defer close(pieces)
+		for buffer := make([]byte, 32<<10); ; {
+			n, err := from.Read(buffer)
+			if err != nil {
+				return
+			}
+			pieces <- piece{bytes.Clone(buffer[:n]), time.Now().Add(time.Duration(r.Delay.Load()))}
+		}
+	}()
+
+	for p := range pieces {
+		<-time.After(time.Until(p.due))
+		if _, err := to.Write(p.data); err != nil {
+			to.Close() // forward then closes the peer, which ends the reader
+		}
+	}
 }

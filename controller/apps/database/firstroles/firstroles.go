@@ -26,7 +26,7 @@ import (
 // Writer returns the function by which a migration works on roles.
 func Writer(db *database.Service) migration.RoleWriter {
 	write := func(ctx context.Context, work migration.RoleWork) ([]string, error) { return writer{db, work}.run(ctx) }
-	all := &jobs{write: write, log: db.Logger}
+	all := &jobs{write: write, log: db.Logger, repaired: db.RepairPercent}
 	return all.await
 }
 

@@ -17,11 +17,11 @@ func TestWorkOutlastsItsRequest(t *testing.T) {
 		<-release
 		runs++
 		return nil, ctx.Err()
-	}}
+	}, repaired: func(string) (int, bool) { return 37, true }}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := all.await(ended, migration.RoleWork{}); !fault.Is(err, fault.Unavailable) {
-		t.Fatalf("first try: got %v, want a timeout", err)
+	if _, err := all.await(ended, migration.RoleWork{}); !fault.Is(err, fault.Unavailable) || !fault.HasReason(err, "auth-repairing") {
+		t.Fatalf("first try: got %v, want a timeout with the repair's progress", err)
 	}
 
 	close(release)

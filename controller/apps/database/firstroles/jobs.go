@@ -26,6 +26,8 @@ type jobs struct {
 	write     migration.RoleWriter
 	log       *slog.Logger
 	byCluster sync.Map
+	// repaired is database.Service.RepairPercent.
+	repaired func(cluster string) (percent int, isLong bool)
 }
 
 type job struct {
@@ -52,7 +54,7 @@ func (all *jobs) await(ctx context.Context, work migration.RoleWork) ([]string, 
 		j := stored.(*job)
 		select {
 		case <-ctx.Done():
-			return nil, fault.New(fault.Unavailable, "timeout", "CSM is still writing the roles").Do("try again; the work continues meanwhile")
+			return nil, all.errUnfinished(work.Cluster)
 		case <-j.done:
 		}
 		all.byCluster.CompareAndDelete(work.Cluster, j)
@@ -61,6 +63,14 @@ func (all *jobs) await(ctx context.Context, work migration.RoleWork) ([]string, 
 			return j.covered, j.err
 		}
 	}
+}
+
+func (all *jobs) errUnfinished(cluster string) error {
+	const remedy = "try again; the work continues meanwhile"
+	if percent, isLong := all.repaired(cluster); isLong {
+		return fault.New(fault.Unavailable, "auth-repairing", "CSM has repaired %d %% of system_auth", percent).Do(remedy)
+	}
+	return fault.New(fault.Unavailable, "timeout", "CSM is still writing the roles").Do(remedy)
 }
 
 // passWarnings gives them to the request that takes the result, because the one that began the job may have ended.

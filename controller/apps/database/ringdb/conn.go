@@ -55,6 +55,8 @@ type Conn struct {
 	session *gocql.Session
 	// allowed maps a consistency level to the readForm that last passed the guardrails in its place.
 	allowed sync.Map
+	// widths maps a consistency level to the width of the last slice that scanTable read at it.
+	widths sync.Map
 }
 
 // nodeDialer sends every connection of a session to one address, whatever the node says about itself.

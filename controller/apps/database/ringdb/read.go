@@ -122,14 +122,21 @@ func (c *Conn) newRing(s Settings) *roles.Ring {
 		Permissions: map[string]map[string][]string{}, Identities: map[string]string{}}
 }
 
-// scanRoles adds the roles that a WHERE clause selects to r, with their permissions.
-func (c *Conn) scanRoles(ctx context.Context, r *roles.Ring, level gocql.Consistency, where string, args ...any) error {
-	query := func(text string) *gocql.Query { return c.session.Query(text+where, args...).Consistency(level) }
+// scanRoles adds one role to r, with its permissions. An empty name means all roles.
+func (c *Conn) scanRoles(ctx context.Context, r *roles.Ring, level gocql.Consistency, name string) error {
+	scan := func(table, selectors string, row func(), columns ...any) error {
+		if name == "" {
+			return c.scanTable(ctx, level, table, selectors, row, columns...)
+		}
+		q := c.session.Query(`SELECT `+selectors+` FROM system_auth.`+table+` WHERE role = ?`, name)
+		return c.each(ctx, q.Consistency(level), row, columns...)
+	}
+
 	var role, resource string
 	var a roles.Actual
 	const roleColumns = "role, can_login, is_superuser, salted_hash, member_of, writetime(can_login), writetime(salted_hash)"
 	var loginWritten, passwordWritten int64
-	err := c.each(ctx, query(`SELECT `+roleColumns+` FROM system_auth.roles`), func() {
+	err := scan("roles", roleColumns, func() {
 		a.Written = time.UnixMicro(max(loginWritten, passwordWritten)).UTC()
 		r.Roles[role], a = a, roles.Actual{}
 	}, &role, &a.Login, &a.Superuser, &a.PasswordHash, &a.MemberOf, &loginWritten, &passwordWritten)
@@ -137,7 +144,7 @@ func (c *Conn) scanRoles(ctx context.Context, r *roles.Ring, level gocql.Consist
 		return err
 	}
 	var permissions []string
-	return c.each(ctx, query(`SELECT role, resource, permissions FROM system_auth.role_permissions`), func() {
+	return scan("role_permissions", "role, resource, permissions", func() {
 		if r.Permissions[role] == nil {
 			r.Permissions[role] = map[string][]string{}
 		}
@@ -160,7 +167,7 @@ func (c *Conn) readRoles(ctx context.Context, s Settings, level gocql.Consistenc
 		return r, err
 	}
 	var role, key string
-	return r, c.scan(ctx, level, `SELECT identity, role FROM system_auth.identity_to_role`, func() { r.Identities[key] = role }, &key, &role)
+	return r, c.scanTable(ctx, level, "identity_to_role", "identity, role", func() { r.Identities[key] = role }, &key, &role)
 }
 
 func (c *Conn) readLimits(ctx context.Context, r *roles.Ring, level gocql.Consistency, table, column string) (roles.LimitTable, error) {
@@ -170,7 +177,7 @@ func (c *Conn) readLimits(ctx context.Context, r *roles.Ring, level gocql.Consis
 	}
 	var role string
 	var names []string
-	return t, c.scan(ctx, level, `SELECT role, `+column+` FROM system_auth.`+table, func() {
+	return t, c.scanTable(ctx, level, table, "role, "+column, func() {
 		if table == roles.DatacenterTable { // its key is the role's resource name
 			role = strings.TrimPrefix(role, "roles/")
 		}

@@ -18,9 +18,9 @@ func (c *Conn) RingOf(ctx context.Context, role string) (*roles.Ring, error) {
 	}
 	r, names := c.newRing(s), []string{role, c.role}
 	for i := 0; i < len(names); i++ {
-		err := c.scanRoles(ctx, r, gocql.LocalQuorum, ` WHERE role = ?`, names[i])
+		err := c.scanRoles(ctx, r, gocql.LocalQuorum, names[i])
 		if LacksReplicas(err) {
-			err = c.scanRoles(ctx, r, gocql.Quorum, ` WHERE role = ?`, names[i])
+			err = c.scanRoles(ctx, r, gocql.Quorum, names[i])
 		}
 		if err != nil {
 			return nil, err

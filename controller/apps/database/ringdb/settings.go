@@ -25,8 +25,8 @@ type Settings struct {
 	CacheTime time.Duration
 	// PasswordCacheTime is how long the node may take a password that was replaced.
 	PasswordCacheTime time.Duration
-	// ReadLevel is auth_read_consistency_level.
-	ReadLevel string
+	// ReadLevel and WriteLevel are auth_read_consistency_level and auth_write_consistency_level.
+	ReadLevel, WriteLevel string
 	// LimitsDatacenters and LimitsNetworks are set if the node has the authorizer for that limit of roles.
 	LimitsDatacenters, LimitsNetworks bool
 }
@@ -61,7 +61,7 @@ func (c *Conn) Settings(ctx context.Context) (s Settings, err error) {
 
 	values, err := c.readSettings(ctx, "authenticator", "authenticator.class_name", "authorizer", "authorizer.class_name", "roles_validity",
 		"permissions_validity", "network_authorizer", "network_authorizer.class_name", "cidr_authorizer", "cidr_authorizer.class_name",
-		"auth_read_consistency_level", "credentials_validity")
+		"auth_read_consistency_level", "auth_write_consistency_level", "credentials_validity")
 	if err != nil {
 		return s, err
 	}
@@ -73,7 +73,7 @@ func (c *Conn) Settings(ctx context.Context) (s Settings, err error) {
 	s.Authenticator, s.Authorizer = class("authenticator", "AllowAllAuthenticator"), class("authorizer", "AllowAllAuthorizer")
 	s.LimitsDatacenters = class("network_authorizer", "") == "CassandraNetworkAuthorizer"
 	s.LimitsNetworks = class("cidr_authorizer", "") == "CassandraCIDRAuthorizer"
-	s.ReadLevel = values["auth_read_consistency_level"]
+	s.ReadLevel, s.WriteLevel = values["auth_read_consistency_level"], values["auth_write_consistency_level"]
 	for key, sum := range map[string]*time.Duration{"roles_validity": &s.CacheTime, "permissions_validity": &s.CacheTime,
 		"credentials_validity": &s.PasswordCacheTime} {
 		d, err := duration.Parse(values[key])

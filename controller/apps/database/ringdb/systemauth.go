@@ -90,19 +90,46 @@ func (c *Conn) writeAuth(ctx context.Context, cql string, values ...any) error {
 	return c.explain(c.session.Query(cql, values...).Consistency(gocql.EachQuorum).ExecContext(ctx))
 }
 
-// RepairAuth reads all of system_auth at consistency ALL. Cassandra answers such a read only after it has brought every replica
-// up to date, deletions included (blocking read repair). It fails while a replica is down.
-func (c *Conn) RepairAuth(ctx context.Context) error {
-	var table string
-	var tables []string
-	if err := c.scan(ctx, gocql.One, `SELECT table_name FROM system_schema.tables WHERE keyspace_name = 'system_auth'`,
-		func() { tables = append(tables, table) }, &table); err != nil {
-		return err
+// A Repair is how far the repair of system_auth has come. Its zero value is the start. It holds for one replication and one set of nodes.
+type Repair struct {
+	// tables are sorted, and done of them are repaired.
+	tables []string
+	done   int
+	slicer slicer
+}
+
+// Percent returns the repaired share, from 0 to 100.
+func (r Repair) Percent() int {
+	return 100 * (r.done*ringParts + r.slicer.next) / (max(len(r.tables), 1) * ringParts)
+}
+
+// RepairAuth reads the rest of system_auth at consistency ALL. Cassandra answers such a read only after it has brought every replica
+// up to date, deletions included (blocking read repair). It fails while a replica is down. keep gets the progress after each read.
+func (c *Conn) RepairAuth(ctx context.Context, r Repair, keep func(Repair)) error {
+	if r.tables == nil {
+		var table string
+		if err := c.scan(ctx, gocql.One, `SELECT table_name FROM system_schema.tables WHERE keyspace_name = 'system_auth'`,
+			func() { r.tables = append(r.tables, table) }, &table); err != nil {
+			return err
+		}
 	}
-	for _, table := range tables {
-		if err := c.repairTable(ctx, table); Refused(err) {
+
+	for r.done < len(r.tables) {
+		err := c.scanSlice(ctx, tableScan{table: r.tables[r.done], selectors: "JSON *", level: gocql.All, columns: []any{new(string)}}, &r.slicer)
+		if r.slicer.isDone() {
+			r.done, r.slicer.next = r.done+1, 0
+		}
+		keep(r)
+
+		switch {
+		case err == nil:
+		case Refused(err):
 			return fault.From(err).Do("the repair of system_auth reads at ALL; `csm cluster secure` does it as a superuser")
-		} else if err != nil {
+		case timedOut(err):
+			return fault.From(err).Do("a replica answers too slowly, even for a small slice; the repair continues at %d %%", r.Percent())
+		case ctx.Err() != nil:
+			return fault.From(err).Do("the repair continues at %d %%", r.Percent())
+		default:
 			return fault.From(err).Do("the repair of system_auth needs every node; start those that are down")
 		}
 	}
@@ -138,15 +165,11 @@ func (c *Conn) AlterAuth(ctx context.Context, cql string) error {
 	}
 }
 
-// repairLogins reports no failure, because RepairAuth follows and does.
+// repairLogins reports no failure and reads no slices, because RepairAuth follows and does.
 func (c *Conn) repairLogins(ctx context.Context) {
 	for _, table := range []string{"roles", "role_permissions"} {
-		_ = c.repairTable(ctx, table)
+		_ = c.scan(ctx, gocql.All, `SELECT JSON * FROM system_auth.`+table, func() {}, new(string))
 	}
-}
-
-func (c *Conn) repairTable(ctx context.Context, table string) error {
-	return c.scan(ctx, gocql.All, `SELECT JSON * FROM system_auth.`+table, func() {}, new(string))
 }
 
 func (c *Conn) alterAuth(ctx context.Context, cql string) error {

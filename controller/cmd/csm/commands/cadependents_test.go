@@ -74,7 +74,7 @@ func TestBackupsExpiryAndTheHandOverKnowEachCA(t *testing.T) {
 	u.prints(0, issue+"--ca internal --subject orders --out ~/orders.pem")
 	u.prints(0, issue+"--ca next --subject elsewhere --out ~/elsewhere.pem")
 	u.prints(0, "cluster release prod --reason moved --dry-run", "the gateway main", "application certificate CN=orders", "the peer CA "+peer)
-	u.confirms("cluster release prod --reason moved --out ~/prod.json")
+	u.confirms("cluster release prod --reason moved --keep-certificates --out ~/prod.json")
 
 	var h struct{ OtherExpiries []fleet.ClusterExpiry }
 	u.must(json.Unmarshal(u.read(u.path("prod.json")), &h))

@@ -94,7 +94,7 @@ func TestAReleaseEndsNoReopening(t *testing.T) {
 	u.prints(0, "protection keep prod")
 	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_LOST)
 
-	u.confirms("cluster release prod --reason moved --out " + filepath.Join(t.TempDir(), "handover.json"))
+	u.confirms("cluster release prod --reason moved --keep-certificates --out " + filepath.Join(t.TempDir(), "handover.json"))
 	u.w.RunLoop("record reopenings")
 	if got := u.auditEntries("--action", "reopening.end"); len(got) > 0 {
 		t.Errorf("got %+v, want no end", got)
@@ -119,7 +119,7 @@ func TestAReleaseIsASecurityEventAndHandsOverItsCAs(t *testing.T) {
 	u.w.Join(u.w.Cluster("prod"), "n1").Install()
 
 	u.prints(0, "cluster release prod --reason moved --dry-run", "the root CA", "any protection")
-	u.confirms("cluster release prod --reason moved --out " + file)
+	u.confirms("cluster release prod --reason moved --keep-certificates --out " + file)
 	u.prints(0, "audit search --security --action cluster.release -o json", `"severity": "high"`, "moved")
 
 	var h struct{ OtherExpiries []fleet.ClusterExpiry }

@@ -271,6 +271,6 @@ func TestAnUnknownOutcomeKeepsTheHandOverFile(t *testing.T) {
 	f := newPasswordFolder(t)
 	f.onNext("release", failWithoutOutcome)
 
-	f.says(5, f.run(f.words("cluster release prod --reason moved --yes --out "+f.file)...), "may be released")
+	f.says(5, f.run(f.words("cluster release prod --reason moved --keep-certificates --yes --out "+f.file)...), "may be released")
 	f.wantFiles(1)
 }

@@ -34,7 +34,7 @@ const (
 var (
 	basicStages   = []string{"certificates", "replication", "superuser", "encryption", "logins", "permissions", "audit", "retire"}
 	addableStages = []string{"client-certificates", "csm-superuser", "chosen-access",
-		"nodes-only", "endpoints", "jmx-login", "jmx", "post-quantum", "local-logins", "restore-port"}
+		"nodes-only", "endpoints", "jmx-login", "jmx", "post-quantum", "local-logins", "quorum-logins", "restore-port"}
 )
 
 // securing is one run of `csm cluster secure`.
@@ -443,7 +443,12 @@ func (x *securing) sendLogins() error {
 			return err
 		}
 		x.maybeSent = true
-		if err.Error() != said {
+		switch {
+		case err.Error() == said:
+		case fault.HasReason(err, "auth-repairing"): // a repair may take any time while it makes progress
+			said, try = err.Error(), 0
+			x.Say("%s", fault.From(err).Message)
+		default:
 			said = err.Error()
 			x.Say("will retry: %s", ui.OneLine(said))
 		}

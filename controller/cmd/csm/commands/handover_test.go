@@ -1,0 +1,66 @@
+//go:build components
+
+package commands_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+func TestAHandOverNeedsASuperuserThatStays(t *testing.T) {
+	t.Parallel()
+	u, _ := withDatabase(t)
+	const release = "cluster release prod --reason moved --out ~/prod.json --dry-run "
+
+	u.prints(3, release+"--passwords ~/missing.json", "--keep-roles")
+	u.prints(3, release+"--superuser csm_superuser --password-file "+u.file("password", "secret\r\n"), "ends with the hand-over")
+	u.prints(0, release+"--keep-roles", "CSM's own roles stay on the ring: csm_superuser, csm_agents, csm")
+	u.prints(0, "db status", "ready")
+}
+
+func TestAHandOverLeavesTheApplicationsTheirLoginsAndCSMNone(t *testing.T) {
+	t.Parallel()
+	u, ring := withDatabase(t)
+	u.prints(0, "db grant --app orders --keyspace shop")
+	u.prints(0, "bundle create orders --out ~/orders.zip")
+	u.prints(0, "bundle renew orders-prod --leaked --out ~/next.zip --reason leaked --yes")
+
+	const release = "cluster release prod --reason moved --out ~/prod.json --keep-certificates --keep-roles"
+	u.prints(3, release+" --dry-run", "csm bundle revoke orders-prod --version 1")
+	u.prints(0, "bundle revoke orders-prod --version 1 --reason leaked --yes")
+	u.confirms(release)
+
+	var h struct{ Bundles []struct{ Role string } }
+	u.must(json.Unmarshal(u.read(u.path("prod.json")), &h))
+	if len(h.Bundles) != 1 || !ring.has(h.Bundles[0].Role) || !ring.has("alice") {
+		t.Errorf("got the bundles %+v, want one whose role stays, beside alice", h.Bundles)
+	}
+
+	u.prints(4, "bundle revoke orders-prod --reason late --yes")
+	u.prints(3, "bundle create orders --out ~/later.zip", "let go")
+	u.prints(3, "db connect", "let go")
+	u.prints(3, strings.Replace(release, "--keep-roles", "--dry-run", 1), "--out")
+}
+
+func TestAReleaseThroughRESTGivesNoMoreAccess(t *testing.T) {
+	t.Parallel()
+	u, _ := withDatabase(t)
+	u.prints(3, `api POST /v1/tenants/default/clusters/prod:handOver -d {}`, "csm cluster release prod")
+	u.prints(0, `api POST /v1/tenants/default/clusters/prod:release -d {"reason":"moved"}`)
+
+	u.prints(3, "db grant --role support --keyspace shop", "let go")
+	u.confirms("cluster release prod --reason moved --out ~/prod.json --keep-roles")
+	u.prints(4, "db status")
+}
+
+func TestALeavingClusterGivesItsBundlesALongLife(t *testing.T) {
+	t.Parallel()
+	u, _ := withDatabase(t)
+	u.prints(0, "db grant --app orders --keyspace shop")
+	u.prints(0, "bundle create orders --ttl 30d --out ~/orders.zip", "in 29d")
+	u.prints(0, "cluster release prod --reason moved --out ~/prod.json --keep-roles --dry-run", "orders-prod-last.zip")
+
+	u.prints(0, "api POST /v1/tenants/default/clusters/prod:prepareRelease")
+	u.prints(0, "bundle renew orders-prod --out ~/next.zip", "in 397d")
+}
