@@ -77,6 +77,9 @@ func (r Role) conflict(source string) error {
 }
 
 func setRole(a *state.Apply, cluster string, c *clusterv1.DatabaseRoleChange, old Role, found bool) error {
+	if err := checkGivesAccess(a, cluster); err != nil {
+		return err
+	}
 	var desired roles.Role
 	if err := json.Unmarshal(c.Spec, &desired); err != nil {
 		return fault.New(fault.Invalid, "bad-role", "the role cannot be read")

@@ -112,9 +112,6 @@ func (s *Service) Connect(ctx context.Context, cluster, role, authority string, 
 	if _, err := s.instances(ctx, cluster); err != nil {
 		return err
 	}
-	if err := s.checkManaged(ctx, cluster); err != nil {
-		return err
-	}
 	password := []byte(rand.Text())
 	hash, err := bcrypt.GenerateFromPassword(password, bcrypt.DefaultCost)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -70,7 +71,8 @@ func (s *Service) JMXLogins(ctx context.Context, cluster string) (logins []*agen
 		return nil, cmp.Or[error](err, restored.ErrHeld())
 	}
 	if _, err := s.Connection(ctx, cluster); fault.HasReason(err, NotConnected) {
-		return nil, s.checkManaged(ctx, cluster) // after a hand-over, an empty list would lock the tools out
+		// After a hand-over, an empty list would lock the tools out.
+		return nil, s.Store.View(ctx, func(ctx context.Context, q state.Querier) error { return trust.CheckManaged(ctx, q, cluster) })
 	}
 
 	all, err := s.jmxRoles(ctx, cluster)

@@ -149,6 +149,9 @@ func applyConnect(a *state.Apply, c *clusterv1.ConnectDatabase) (*clusterv1.Empt
 	if err := record.ScopeExists(a, c.Cluster); err != nil {
 		return nil, err
 	}
+	if err := checkGivesAccess(a, c.Cluster); err != nil {
+		return nil, err
+	}
 	var other bool // the owner of the roles is the role that created them
 	if err := a.QueryRow(`SELECT count(*) > 0 FROM databases JOIN database_roles r USING (cluster)
 		WHERE cluster = ? AND databases.role <> ? AND r.state <> 'ended'`, c.Cluster, c.Role).Scan(&other); err != nil {

@@ -13,9 +13,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// checkManaged refuses a released cluster. CSM still ends access there until the hand-over, but gives none.
-func (s *Service) checkManaged(ctx context.Context, cluster string) error {
-	return s.Store.View(ctx, func(ctx context.Context, q state.Querier) error { return trust.CheckManaged(ctx, q, cluster) })
+// checkGivesAccess refuses a released cluster. CSM still ends access there until the hand-over, but gives none.
+func checkGivesAccess(a *state.Apply, cluster string) error {
+	if !a.InForce(state.Release13) {
+		return nil
+	}
+	return trust.CheckManaged(a.Context(), a.Querier(), cluster)
 }
 
 // An Heir is the session of a superuser that stays when CSM leaves a ring. The caller closes it.

@@ -95,12 +95,6 @@ func sizeOf[M proto.Message](m M) int { return proto.Size(m) }
 
 // change records changes of roles. groupsRevision is that of the groups from which they derive, or 0.
 func (s *Service) change(ctx context.Context, cluster, actor string, changes []*clusterv1.DatabaseRoleChange, groupsRevision uint64) error {
-	if slices.ContainsFunc(changes, func(c *clusterv1.DatabaseRoleChange) bool { return len(c.Spec) > 0 }) {
-		if err := s.checkManaged(ctx, cluster); err != nil {
-			return err
-		}
-	}
-
 	for _, some := range Batches(changes, sizeOf) {
 		command := &clusterv1.SetDatabaseRoles{Cluster: cluster, Changes: some, GroupsRevision: groupsRevision}
 		if err := s.propose(ctx, cluster, actor, command); err != nil {

@@ -28,9 +28,6 @@ func (s *Service) Update(ctx context.Context, name string, edit func(*roles.Spec
 	if err := r.checkChangeable(); err != nil {
 		return r, err
 	}
-	if err := s.checkManaged(ctx, resource.Parent(name)); err != nil {
-		return r, err
-	}
 	edit(&r.Spec)
 	want, err := s.checkRole(ctx, resource.Parent(name), r.Spec, r.desired)
 	if err != nil {
@@ -77,6 +74,9 @@ func (s *Service) Delete(ctx context.Context, r Role, actor string) error {
 }
 
 func applyUpdateRole(a *state.Apply, c *clusterv1.UpdateDatabaseRole) (*clusterv1.Empty, error) {
+	if err := checkGivesAccess(a, resource.Parent(c.Name)); err != nil {
+		return nil, err
+	}
 	old, found, err := findRole(a.Context(), a.Querier(), `name = ?`, c.Name)
 	if err != nil || !found {
 		return nil, cmp.Or(err, error(state.Changed(c.Name)))

@@ -130,7 +130,7 @@ func TestADatacenterThatHasOutgrownTwoNodesReadsAQuorumAgain(t *testing.T) {
 	r.start()
 	r.until(migration.Done)
 
-	r.restarted("n3 n4")
+	r.restarted("n4 n3")
 	r.readRolesAt(one, one, quorum, quorum, quorum)
 	if got := r.plan().Secure.Restarts; got != 0 {
 		t.Errorf("restarts of a further run: got %d, want none", got)

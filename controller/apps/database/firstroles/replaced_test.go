@@ -36,7 +36,7 @@ func TestARetryGetsTheWarningsOfTheJobThatItJoins(t *testing.T) {
 		<-proceed
 		w.Warn("replaced")
 		return nil, nil
-	}}
+	}, repaired: func(string) (int, bool) { return 0, false }}
 
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()

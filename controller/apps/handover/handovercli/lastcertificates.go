@@ -18,6 +18,9 @@ import (
 // hostsWithin covers a host's check each minute, and the five minutes that its hook may take.
 const hostsWithin = 7 * time.Minute
 
+// maxRolloutNodes is the most that one rollout may name.
+const maxRolloutNodes = 1000
+
 // shortLived is what expires before the horizon. Each map has the first expiry by the full name.
 type shortLived struct {
 	nodes map[string]time.Time
@@ -115,13 +118,20 @@ func (x *release) issueLastCertificates() error {
 	if err != nil {
 		return err
 	}
+	if err := rolloutcli.AwaitRunning(x.Session, x.cluster); err != nil {
+		return err
+	}
 	short, err := x.readShortLived(prepared.HorizonTime)
 	if err != nil {
 		return err
 	}
 
-	if len(short.nodes) > 0 {
-		if err := rolloutcli.RenewQuietly(x.Session, x.cluster, sortedNames(short.nodes), "last certificates: "+x.Reason); err != nil {
+	var ids []string
+	for _, name := range sortedNames(short.nodes) {
+		ids = append(ids, resource.Last(name))
+	}
+	for some := range slices.Chunk(ids, maxRolloutNodes) {
+		if err := rolloutcli.RenewQuietly(x.Session, x.cluster, some, x.Reason); err != nil {
 			return err
 		}
 	}

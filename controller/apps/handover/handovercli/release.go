@@ -100,7 +100,7 @@ func (x *release) describe(roles api.HandedOverRoles, heir api.HandOverBody, isM
 	x.sayRoles(heir.Superuser+" has logged in as a superuser, and drops CSM's own roles", roles.Dropped)
 	x.sayRoles("CSM's own roles stay on the ring", roles.Left)
 	x.Say("applications keep their logins and bundles; CSM can then end none of them")
-	x.Say("hand-over file: %s", x.out)
+	x.Say("hand-over file: %s; it will have the final dates, where the plan has today's", x.out)
 	return nil
 }
 

@@ -64,3 +64,20 @@ func TestALeavingClusterGivesItsBundlesALongLife(t *testing.T) {
 	u.prints(0, "api POST /v1/tenants/default/clusters/prod:prepareRelease")
 	u.prints(0, "bundle renew orders-prod --out ~/next.zip", "in 397d")
 }
+
+func TestAReleaseWaitsForTheLastCertificatesOfTheNodes(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	agent := u.w.Join(u.w.Cluster("prod"), "n1")
+	agent.Install()
+	release := "cluster release prod --reason moved --out ~/prod.json"
+	release += " --plan " + u.find(`--plan (\w+)`, u.run(u.words(release+" --dry-run")...).err)
+
+	u.prints(9, release+" --timeout 2s", "CSM still manages the cluster")
+	u.w.RunLoop("carry on rollouts")
+	agent.Install()
+	u.w.RunLoop("carry on rollouts")
+	u.prints(0, "rollout list -c prod", "done")
+
+	u.prints(0, release+" --keep-certificates --timeout 2s", "the agent of prod/n1 has not confirmed the release")
+}

@@ -269,8 +269,13 @@ func TestAnUnknownOutcomeKeepsThePasswords(t *testing.T) {
 func TestAnUnknownOutcomeKeepsTheHandOverFile(t *testing.T) {
 	t.Parallel()
 	f := newPasswordFolder(t)
-	f.onNext("release", failWithoutOutcome)
+	release := "cluster release prod --reason moved --keep-certificates --out " + f.file
+	release += " --plan " + f.find(`--plan (\w+)`, f.run(f.words(release+" --dry-run")...).err)
+	f.onNext("release", func(out http.ResponseWriter, plan *http.Request) {
+		f.onNext("release", failWithoutOutcome)
+		f.w.Handler.ServeHTTP(out, plan)
+	})
 
-	f.says(5, f.run(f.words("cluster release prod --reason moved --keep-certificates --yes --out "+f.file)...), "may be released")
+	f.says(5, f.run(f.words(release)...), "may be released")
 	f.wantFiles(1)
 }

@@ -29,21 +29,23 @@ func Renew(s *cli.Session, cluster string, nodes []string, reason string) error 
 	return followRollout(s, r, raw, "done")
 }
 
-// RenewQuietly is Renew as one step of a confirmed command. It shows one line of progress, and first waits for a rollout that runs.
-func RenewQuietly(s *cli.Session, cluster string, nodes []string, reason string) error {
+// AwaitRunning returns when the cluster's present rollout has ended well, if it has one.
+func AwaitRunning(s *cli.Session, cluster string) error {
 	all, _, _, err := cli.List(s, op.ListRollouts(cluster), 0)
 	if err != nil {
 		return err
 	}
+
 	for _, r := range all {
-		if !r.EndTime.IsZero() {
-			continue
-		}
-		if err := awaitEnd(s, r); err != nil {
-			return err
+		if r.EndTime.IsZero() {
+			return awaitEnd(s, r)
 		}
 	}
+	return nil
+}
 
+// RenewQuietly is Renew as one step of a confirmed command. It shows one line of progress.
+func RenewQuietly(s *cli.Session, cluster string, nodes []string, reason string) error {
 	p, _, err := cli.Get(s, op.PlanRollout(cluster, api.RolloutBody{Kind: "renew", Nodes: nodes}))
 	if err != nil {
 		return err
