@@ -5,6 +5,8 @@ package handovercli
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,8 +19,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// agentsWithin is how long the connected agents get to report what they leave behind.
-const agentsWithin = 30 * time.Second
+// agentsWithin is how long the next connected agent gets to report what it leaves behind.
+const agentsWithin = 10 * time.Second
 
 // release is one run of the command.
 type release struct {
@@ -155,12 +157,11 @@ func (x *release) finish(file *handover, heir api.HandOverBody) error {
 func (x *release) awaitAgents() error {
 	err := x.poll(agentsWithin, func() (string, error) {
 		nodes, _, _, err := cli.List(x.Session, op.ListNodes(x.cluster), 0)
-		for _, n := range nodes {
-			if n.Agent.Connected && isUnaware(n) {
-				return "the agent of " + cli.Short(n.Name), nil
-			}
+		nodes = slices.DeleteFunc(nodes, func(n api.Node) bool { return !n.Agent.Connected || !isUnaware(n) })
+		if len(nodes) == 0 {
+			return "", err
 		}
-		return "", err
+		return fmt.Sprintf("agents to confirm the release: %d", len(nodes)), nil
 	})
 	if fault.Is(err, fault.Running) {
 		return nil
@@ -168,22 +169,24 @@ func (x *release) awaitAgents() error {
 	return err
 }
 
-// poll calls awaited until it returns "", for at most limit or --timeout. A limit of 0 is none.
+// poll calls awaited until it returns "", and gives up after --timeout, or when it returns the same for longer than limit.
 func (x *release) poll(limit time.Duration, awaited func() (string, error)) error {
 	ctx, cancel := x.WaitContext()
 	defer cancel()
 	line := x.Progress()
 	defer line.Done()
 
-	for began := time.Now(); ; {
+	var last string
+	for since := time.Now(); ; {
 		what, err := awaited()
 		if what == "" || err != nil {
 			return err
 		}
-		line.Show("waiting for %s", what)
+		if line.Show("waiting for %s", what); what != last {
+			last, since = what, time.Now()
+		}
 
-		isLate := limit > 0 && time.Since(began) > limit
-		if isLate || cli.Pause(ctx, time.Second) != nil {
+		if time.Since(since) > limit || cli.Pause(ctx, time.Second) != nil {
 			return cmp.Or[error](x.Cmd.Context().Err(), fault.New(fault.Running, "still-running", "CSM is still waiting for %s", what).
 				Do("repeat the command"))
 		}

@@ -3,6 +3,7 @@
 package commands_test
 
 import (
+	"context"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -68,16 +69,16 @@ func TestALeavingClusterGivesItsBundlesALongLife(t *testing.T) {
 func TestAReleaseWaitsForTheLastCertificatesOfTheNodes(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
-	agent := u.w.Join(u.w.Cluster("prod"), "n1")
-	agent.Install()
+	u.w.Join(u.w.Cluster("prod"), "n1").Install()
 	release := "cluster release prod --reason moved --out ~/prod.json"
 	release += " --plan " + u.find(`--plan (\w+)`, u.run(u.words(release+" --dry-run")...).err)
 
-	u.prints(9, release+" --timeout 2s", "CSM still manages the cluster")
-	u.w.RunLoop("carry on rollouts")
-	agent.Install()
-	u.w.RunLoop("carry on rollouts")
-	u.prints(0, "rollout list -c prod", "done")
+	ctx, interrupt := context.WithCancel(t.Context())
+	ended := make(chan result, 1)
+	go func() { ended <- u.runIn(ctx, u.words(release)...) }()
+	u.awaits("rollout list -c prod", "running")
+	interrupt()
+	u.wantText((<-ended).err, "CSM still manages the cluster")
 
-	u.prints(0, release+" --keep-certificates --timeout 2s", "the agent of prod/n1 has not confirmed the release")
+	u.prints(0, release+" --keep-certificates", "the agent of prod/n1 has not confirmed the release")
 }
