@@ -197,7 +197,7 @@ func (s *system) followStep(heading string, h handoverFile) {
 		}
 		n := s.Ring.Nodes[slices.IndexFunc(s.Ring.Nodes, func(n *ring.Node) bool { return n.Name == filepath.Base(store.Node) })]
 		ca, name := store.Ports[0], n.Name+"-"+store.Ports[0]
-		s.issue(ca, name, "IP:"+n.Address.String())
+		s.issue(ca, name, h.altNames(store.Node))
 		yaml, err := os.ReadFile(n.Config)
 		s.must(err)
 

@@ -45,6 +45,10 @@ type system struct {
 // handoverFile is the part of the hand-over that the new owner's scripts read.
 type handoverFile struct {
 	Complete bool
+	Nodes    []struct {
+		Name  string
+		Names struct{ DNS, IPs []string }
+	}
 	Expiries []struct {
 		Node, Keystore, Truststore string
 		Ports                      []string
@@ -53,6 +57,17 @@ type handoverFile struct {
 	Bundles      []struct{ Bundle, Role, File string }
 	Files        []struct{ Node, Path, Purpose string }
 	UnawareNodes []string
+}
+
+// altNames returns the names of a node as OpenSSL takes them.
+func (h handoverFile) altNames(node string) string {
+	var names []string
+	for _, n := range h.Nodes {
+		if n.Name == node {
+			names = []string{"DNS:" + strings.Join(n.Names.DNS, ",DNS:"), "IP:" + strings.Join(n.Names.IPs, ",IP:")}
+		}
+	}
+	return strings.Join(names, ",")
 }
 
 func start(t *testing.T, flags ...string) *system {
