@@ -126,6 +126,8 @@ func (n *Node) medusaFacts(inst *cassandra.Instance) *agentv1.MedusaFacts {
 	f.AgentServes, f.KeepsLogin = obstacle == "" && !problem.isUnwritable, v.KeepsLogin()
 	if inst.OtherPorts.OmitsCQL { // no files help then (CassandraConfigReader.native_port in Medusa 0.31)
 		f.HasBundle, f.HasTls = false, false
+	}
+	if inst.OtherPorts.OmitsCQL && !f.AgentServes {
 		obstacle = fmt.Sprintf("with TLS, Medusa dials port 9142; add `native_transport_port: %d` to cassandra.yaml, without a restart", inst.NativePort)
 	}
 
@@ -171,7 +173,7 @@ func (k *medusaKeeper) keep(ctx context.Context) {
 	// The edit comes first, so that no bundle is made for a file that cannot name it. Files in use are renewed in any case.
 	mayEdit := k.whyNoMedusaEdit(c) == ""
 	if mayEdit {
-		k.edit(ctx, v)
+		k.edit(ctx, v, inst.OtherPorts.OmitsCQL)
 	}
 	if v.WantsFiles() && (c.Lines.TLS || mayEdit && k.editErr == nil) {
 		k.renew(ctx, v, inst)
@@ -196,14 +198,15 @@ func (k *medusaKeeper) changeableInstance() *cassandra.Instance {
 }
 
 // edit calls the helper once even if nothing differs, so that a plan knows whether it can write the file.
-func (k *medusaKeeper) edit(ctx context.Context, v medusa.View) {
+func (k *medusaKeeper) edit(ctx context.Context, v medusa.View, omitsPort bool) {
 	// With lost files, the lines stay: the port may require TLS, and new files are due.
 	have, want := v.Config.Lines, v.Lines(v.Config.Lines.TLS || k.folder.Held() != nil)
 	if _, err := os.Stat(k.o.Instance.JMXLoginFile()); err != nil { // nodetool fails without it, but the agent writes a lost one again
 		want.JMX = have.JMX && v.Running.JVM.JMXLogin
 	}
 
-	isDone := have == want && k.isChecked && k.editErr == nil
+	lacksPort := want.TLS && omitsPort
+	isDone := have == want && !lacksPort && k.isChecked && k.editErr == nil
 	editor, ok := k.o.Restarter.(restart.MedusaEditor)
 	if isDone || !ok || k.o.Clock.Now().Before(k.editAt) {
 		return

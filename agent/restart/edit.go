@@ -64,6 +64,11 @@ func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]b
 	if out, err = withAuditRetention(out, inst.AuditOptions, want); err != nil {
 		return nil, err
 	}
+	if want.Client.AcceptsTLS() && !have.Client.AcceptsTLS() && s.hasMedusa() {
+		if out, err = withCQLPort(out, inst); err != nil {
+			return nil, err
+		}
+	}
 	after, err := s.Read.Parse(s.Config, out)
 	if err != nil {
 		return nil, err

@@ -7,6 +7,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/agent/medusa"
+	"github.com/cassandra-security-manager/csm/agent/restart"
+	"github.com/cassandra-security-manager/csm/agent/yamledit"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 func TestTheHelperEditsMedusasFileOnlyWithConsent(t *testing.T) {
@@ -43,5 +48,48 @@ func TestTheHelperEditsMedusasFileOnlyWithConsent(t *testing.T) {
 	n.must(err)
 	if got := info.Mode().Perm(); got != 0o640 {
 		t.Errorf("the mode: got %o, want 640", got)
+	}
+}
+
+func TestMedusaFindsTheCQLPortOnceItHasTLS(t *testing.T) {
+	turnOnTLS := func(n *node) error {
+		return n.EditFrom(t.Context(), restart.Recall{}, n.look().Settings().After(tlschange.Require, false), password)
+	}
+	give := func(lines medusa.Lines) func(*node) error {
+		return func(n *node) error { return n.EditMedusa(t.Context(), lines) }
+	}
+
+	for name, c := range map[string]struct {
+		yaml      string
+		hasMedusa bool
+		change    func(*node) error
+		want      string
+	}{
+		"the edit that turns on TLS": {head, true, turnOnTLS, "9042"},
+		"that edit without Medusa":   {head, false, turnOnTLS, ""},
+		"the operator's port":        {head + "native_transport_port: 9043\n", true, turnOnTLS, "9043"},
+		"a later Medusa":             {head, true, give(medusa.Lines{TLS: true}), "9042"},
+		"a Medusa without TLS":       {head, true, give(medusa.Lines{}), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("PATH", "")
+			n := newNode(t, c.yaml, "")
+			n.Medusa, n.StoreFolder = filepath.Join(n.dir, "medusa.ini"), filepath.Join(n.dir, "tls")
+			n.Read.Roots = []string{n.StoreFolder}
+			n.must(os.Mkdir(n.StoreFolder, 0o700))
+			if c.hasMedusa {
+				n.must(os.WriteFile(n.Medusa, []byte("[cassandra]\n"), 0o600))
+			}
+
+			n.must(c.change(n))
+
+			data, err := os.ReadFile(n.Config)
+			n.must(err)
+			keys, err := yamledit.Entries(data, "")
+			n.must(err)
+			if got := keys["native_transport_port"]; got != c.want {
+				t.Errorf("native_transport_port: got %q, want %q", got, c.want)
+			}
+		})
 	}
 }
