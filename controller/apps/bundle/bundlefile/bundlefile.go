@@ -37,6 +37,8 @@ type Contents struct {
 	// Nodes are the contact points of direct connections. There is at least one.
 	Nodes                []Address
 	Keyspace, Datacenter string
+	// ClusterName is cluster_name of cassandra.yaml.
+	ClusterName string
 	// Username and Password are empty if the ring asks for no login.
 	Username, Password string
 	// JMXUsername and JMXPassword are empty unless JMX has a login and the application needs it, as Medusa and Reaper do.

@@ -110,6 +110,8 @@ func TestWhatEachClientReads(t *testing.T) {
 		{"application.conf", `contact-points = ["[2001:db8::1]:9042","n2.example:9142"]`, true, true},
 		{"application.conf", `session-keyspace = "\"Shop\""`, true, false},
 		{"application.conf", "auth-provider", true, false},
+		{"spring.properties", "ssl.enabled=true\n", true, true},
+		{"dsbulk.conf", "auth = null", true, false},
 		{"README.txt", "no gateway", false, true},
 	} {
 		if bytes.Contains(fullFiles[c.file], []byte(c.text)) != c.inFull || bytes.Contains(bareFiles[c.file], []byte(c.text)) != c.inBare {

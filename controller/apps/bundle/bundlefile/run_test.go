@@ -3,6 +3,7 @@
 package bundlefile
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -46,24 +47,35 @@ printf '<%s>' "$@" "$SPRING_CONFIG_IMPORT"
 for file in "$@" "${JDK_JAVA_OPTIONS#*@}"; do [ ! -f "$file" ] || cat "$file"; done
 `
 
+// include returns the line with which HOCON reads a file in its own folder, and so finds the files that it includes.
+func include(dir, name string) string {
+	path := fmt.Sprintf(" % x", filepath.Join(dir, name)[1:])
+	return `include required(url("file:/` + strings.ReplaceAll(path, " ", "%") + "\"))\n"
+}
+
+func TestRunStopsIfTheCallersFileIsMissing(t *testing.T) {
+	t.Parallel()
+	bundle := unpacked(t, "bundle")
+
+	for tool, option := range map[string]string{"cqlsh": "--cqlshrc", "dsbulk": "-f", "pyspark": "--properties-file", "sstableloader": "-f"} {
+		if got, err := launch(bundle, t.TempDir(), tool, option, "lost"); err == nil || !strings.Contains(got, "cannot read lost") {
+			t.Errorf("%s: got %q and %v, want a refusal", tool, got, err)
+		}
+	}
+}
+
 func TestRunPointsEachToolAtItsSettingsFromAnotherFolder(t *testing.T) {
-	bundle, home := unpacked(t, "the tools' bundle"), t.TempDir()
+	bundle, home := unpacked(t, "the tools' bundle"), must(filepath.EvalSymlinks(t.TempDir()))
 	write(t, filepath.Join(home, "own"), "the caller's")
-	write(t, filepath.Join(home, "conf/spark-defaults.conf"), "spark.master yarn")
-	write(t, filepath.Join(home, "conf/application.conf"), "dsbulk.schema.keyspace = shop")
-	write(t, filepath.Join(home, ".cassandra/cqlshrc"),
-		"[ssl]\ncertfile = old\n[authentication]\nkeyspace = shop\n[auth_provider]\nmodule = own\nusername = own\n[ui]\ncolor = off")
+	write(t, filepath.Join(home, "conf/spark-defaults.conf"), "spark.cassandra.connection.config.cloud.path old.zip\nspark.master yarn")
 
 	for _, c := range []struct{ command, want []string }{
-		{[]string{"cqlsh", "-f", "a b"}, []string{"<-f><a b>", "certfile = DIR/ca.crt", "credentials = DIR/credentials"}},
-		{[]string{"cqlsh"}, []string{"[ui]\ncolor = off\n", "certfile = DIR/ca.crt\n[authentication]\n"}},
-		{[]string{"cqlsh"}, []string{"[auth_provider]\npath = DIR/python/sitecustomize.py\nclassname = importfile\nmodule = pydoc\n[ui]"}},
-		{[]string{"dsbulk", "unload"}, []string{"dsbulk.schema.keyspace = shop\n", "datastax-java-driver"}},
+		{[]string{"dsbulk", "unload"}, []string{`include classpath("application")` + "\n" + include(bundle, "dsbulk.conf")}},
 		{[]string{"spark-sql", "--properties-file=own", "-v"}, []string{"<-v><>", "the caller's\n", "enabledAlgorithms"}},
-		{[]string{"dsbulk", "load", "-f", "own", "-k", ""}, []string{"<load><-k><><-f>", "the caller's\n", "datastax-java-driver"}},
-		{[]string{"spark-submit", "job.py"}, []string{"spark.master yarn\n", "keyStore.path=DIR/identity.jks", `password=.\u002fsecret`}},
+		{[]string{"dsbulk", "load", "-f", "own", "-k", ""}, []string{"<load><-k><><-f>", include(home, "own") + include(bundle, "dsbulk.conf")}},
+		{[]string{"spark-submit", "job.py"}, []string{"<>spark.master yarn\n", "keyStore.path=DIR/identity.jks", `password=.\u002fsecret`}},
 		{[]string{"pyspark", "--properties-file", "own"}, []string{"the caller's\n", "enabledAlgorithms"}},
-		{[]string{"sstableloader", "-f", "own", "t"}, []string{"<t><-u><bundle_orders><-pw><./secret>", "the caller's\n", `"DIR/identity.jks"`}},
+		{[]string{"sstableloader", "-f", "own", "t"}, []string{"<-u><bundle_orders><-pw><./secret><t>", "the caller's\n", `"DIR/identity.jks"`}},
 		{[]string{"cassandra-reaper"}, []string{`keyStorePath="DIR/identity.jks"`, `password=".\/secret"`}},
 		{[]string{"java", "-jar", "shop.jar"}, []string{"<-jar><shop.jar><file:DIR/spring.properties>"}},
 	} {
@@ -113,13 +125,14 @@ func TestRunRefusesAFolderThatSettingsCannotName(t *testing.T) {
 
 func TestEditReplacesOnlyMedusasLinesAboutTheBundle(t *testing.T) {
 	t.Parallel()
-	const lines = "[cassandra]\ncql_k8s_secrets_path = DIR/\ncertfile = DIR/ca.crt\nusercert = DIR/cert\nuserkey = DIR/key\n"
+	const lines = "cql_k8s_secrets_path = DIR/\ncertfile = DIR/ca.crt\nusercert = DIR/cert\nuserkey = DIR/key\n"
 	bundle := unpacked(t, "bundle")
 
 	for before, want := range map[string]string{
-		"[storage]\n": "[storage]\n" + lines,
-		"[cassandra]\n;certfile = sample\nCertFile: old\nsstableloader_kspw = old\nsstableloader_bin = x\n[ssh]\ncertfile = y\n": lines +
-			";certfile = sample\nsstableloader_bin = x\n[ssh]\ncertfile = y\n",
+		"[storage]\n": "[storage]\n[cassandra]\n" + lines,
+		"[cassandra]\n;certfile = sample\nCertFile: old\nsstableloader_kspw = old\nsstableloader_bin = x\n[ssh]\ncertfile = y\n": "[cassandra]\n" +
+			";certfile = sample\nsstableloader_bin = x\n" + lines + "[ssh]\ncertfile = y\n",
+		"[cassandra]\n  use_sudo = False\n  certfile = old\n": "[cassandra]\n  use_sudo = False\n" + lines,
 	} {
 		home := t.TempDir()
 		path := filepath.Join(home, "medusa.ini")

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"regexp"
 	"strings"
 	"text/template"
 	"unicode"
@@ -21,7 +22,7 @@ var settingsFolder embed.FS
 
 var quoting = template.FuncMap{
 	"argument": quoteArgument, "cql": quoteIdentifier, "ini": quoteINI, "json": quoteJSON, "line": checkLine,
-	"property": quoteProperty, "spring": quoteSpring, "word": checkWord, "join": strings.Join,
+	"property": quoteProperty, "reaper": reaperKey, "spring": quoteSpring, "word": checkWord, "join": strings.Join,
 }
 
 // settings returns the files with which tools connect straight to the nodes.
@@ -49,6 +50,8 @@ func (c Contents) settings(storePassword string) (map[string][]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("write the bundle's settings: %w", err)
 	}
+
+	files["reaper.options"] = append(files["reaper.options"], files["reaper-jmx.options"]...)
 	return files, nil
 }
 
@@ -74,6 +77,13 @@ func quoteIdentifier(name string) string { return `"` + strings.ReplaceAll(name,
 // quoteArgument is for the argument files of the java launcher. Its escape of the slash keeps run.sh from taking a value for a path.
 func quoteArgument(value string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`, "/", `\/`).Replace(value) + `"`
+}
+
+var notInReaperName = regexp.MustCompile(`[^a-z0-9_.-]`)
+
+// reaperKey returns the name under which Reaper stores a cluster (Cluster.toSymbolicName), as one part of a Dropwizard override.
+func reaperKey(cluster string) string {
+	return strings.ReplaceAll(notInReaperName.ReplaceAllString(strings.ToLower(cluster), ""), ".", `\.`)
 }
 
 // quoteProperty is for java.util.Properties. It writes ASCII, because Spark reads UTF-8 and Spring Boot reads Latin-1.

@@ -10,21 +10,36 @@ func TestOnlyABundleWithAJMXLoginGivesOneToMedusaAndReaper(t *testing.T) {
 	t.Parallel()
 	c, _ := contents()
 	without := filesOf(must(Encode(c)))
-	c.JMXUsername, c.JMXPassword = "tools", "jmx-secret"
+	c.JMXUsername, c.JMXPassword, c.ClusterName = "tools", "jmx-secret", "Shop (EU).1"
 	with := filesOf(must(Encode(c)))
 
 	for file, want := range map[string]string{
-		"config.json":        `"jmxPassword": "jmx-secret"`,
-		"jmx/username":       "tools",
-		"jmxremote.password": "tools jmx-secret\n",
-		"medusa.ini":         "nodetool_k8s_secrets_path = ./jmx\nnodetool_password_file_path = ./jmxremote.password\n",
-		"reaper.options":     "-Ddw.jmxAuth.username=\"tools\"\n-Ddw.jmxAuth.password=\"jmx-secret\"\n",
+		"config.json":            `"jmxPassword": "jmx-secret"`,
+		"jmx/username":           "tools",
+		"jmxremote.password":     "tools jmx-secret\n",
+		"medusa.ini":             "nodetool_k8s_secrets_path = ./jmx\nnodetool_password_file_path = ./jmxremote.password\n",
+		"reaper.options":         `-Ddw.jmxCredentials."shopeu\\.1".password="jmx-secret"`,
+		"reaper-jmx.options":     `-Ddw.jmxCredentials."shopeu\\.1".username="tools"`,
+		"reaper-sidecar.options": "-Ddw.jmxAuth.username=\"tools\"\n-Ddw.jmxAuth.password=\"jmx-secret\"\n",
 	} {
 		if got := string(with[file]); !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q in it", file, got, want)
 		}
 		if got := string(without[file]); strings.Contains(got, "jmx") {
 			t.Errorf("%s without a JMX login: got %q, want nothing about JMX", file, got)
+		}
+	}
+}
+
+func TestReaperKeepsTheSettingsOfItsOtherClusters(t *testing.T) {
+	t.Parallel()
+	c, _ := contents()
+	c.JMXUsername, c.JMXPassword = "tools", "jmx-secret"
+	files := filesOf(must(Encode(c)))
+
+	for file, unwanted := range map[string]string{"reaper.options": "dw.jmxAuth", "reaper-jmx.options": "dw.cassandra"} {
+		if got := string(files[file]); strings.Contains(got, unwanted) {
+			t.Errorf("%s: got %q, want no %s", file, got, unwanted)
 		}
 	}
 }

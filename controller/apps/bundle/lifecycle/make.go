@@ -112,7 +112,7 @@ func (s *Service) complete(ctx context.Context, d *Draft, number uint32, issued 
 func (s *Service) encode(d *Draft, number uint32, issued *issuance.Issued, end time.Time) ([]byte, error) {
 	c := bundlefile.Contents{Title: fmt.Sprintf("Secure Connect Bundle %s, version %d, for %s", d.Name, number, resource.Last(d.Spec.Cluster)),
 		CreateTime: s.Clock.Now(), ExpireTime: end, Host: d.target.gateway.Host, Port: d.target.gateway.MetadataPort,
-		Nodes: d.target.nodes, Keyspace: d.Spec.Keyspace, Datacenter: d.target.datacenter}
+		Nodes: d.target.nodes, Keyspace: d.Spec.Keyspace, Datacenter: d.target.datacenter, ClusterName: d.target.clusterName}
 	if d.Login != database.LoginNone {
 		c.Username, c.Password = d.login.Role, cmp.Or(d.login.Password, unusedPassword)
 	}

@@ -32,6 +32,8 @@ type target struct {
 	datacenter string
 	nodes      []bundlefile.Address
 	warnings   []string
+	// clusterName is cluster_name of cassandra.yaml.
+	clusterName string
 	// opensInternodePort is true if a node takes a bundle as a peer, and no running migration will end that.
 	opensInternodePort bool
 }
@@ -75,8 +77,12 @@ func (s *Service) targetOf(ctx context.Context, spec bundle.Spec) (target, error
 			t.warnings = append(t.warnings, problem)
 		}
 	}
-	t.datacenter, t.nodes, err = contactPoints(nodes, cmp.Or(spec.Datacenter, t.gateway.Datacenter))
-	return t, err
+
+	if t.datacenter, t.nodes, err = contactPoints(nodes, cmp.Or(spec.Datacenter, t.gateway.Datacenter)); err != nil {
+		return t, err
+	}
+	t.clusterName = nodes[0].Instance.ClusterName
+	return t, nil
 }
 
 func (s *Service) activeNodes(ctx context.Context, cluster string) ([]fleet.NodeFacts, error) {

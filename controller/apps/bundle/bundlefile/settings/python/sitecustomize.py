@@ -49,7 +49,13 @@ def load_login(path, **login):
     caller = sys._getframe()
     while caller.f_code is not load_auth_provider.__code__:
         caller = caller.f_back
-    return load_auth_provider(cred_file=caller.f_locals["cred_file"], **login)
+    cred_file = caller.f_locals["cred_file"]
+
+    # With -u for another role, cqlsh must ask for that role's password.
+    saved = load_auth_provider(cred_file=cred_file)
+    if saved and login.get("username", saved.username) != saved.username:
+        cred_file = None
+    return load_auth_provider(cred_file=cred_file, **login)
 
 
 verify_servers()
