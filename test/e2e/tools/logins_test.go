@@ -73,6 +73,30 @@ func TestSpringBootLosesThePasswordIfAnArgumentOverridesTLS(t *testing.T) {
 	}
 }
 
+func TestReaperGetsALoginToJMXForEachSecuredCluster(t *testing.T) {
+	tier.Full(t)
+	ca, past := handmade.New(t), newPast(t)
+	node := bundlefile.Address{Host: "127.0.0.1", Port: past.second.port}
+	shell := past.withBundle(t, ca, node)
+
+	for user, cluster := range map[string]string{"one": "Shop", "two": "Event Log 2.0"} {
+		archive := bundleOf(t, ca, bundlefile.Contents{Nodes: []bundlefile.Address{node}, ClusterName: cluster, JMXUsername: user, JMXPassword: "secret"})
+		must(t, os.WriteFile(filepath.Join(shell.Dir, user+".zip"), archive, 0o600))
+		shell.Run(t, fmt.Sprintf("unzip -q %s.zip -d %[1]s", user))
+	}
+
+	out, _ := shell.Try(t, "JDK_JAVA_OPTIONS='@one/reaper-jmx.options @two/reaper-jmx.options' cassandra-reaper")
+
+	for _, want := range []string{"own-default own-second\n", "shop=one\n", "eventlog2.0=two\n"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("got %s, want %q in it", out, want)
+		}
+	}
+	if got, want := past.second.take().logins, []string{"\x00before\x00before"}; !slices.Equal(got, want) {
+		t.Errorf("Reaper's storage: got the logins %q, want its own %q\n%s", got, want, out)
+	}
+}
+
 func TestCqlshAsksForThePasswordOfAnotherRole(t *testing.T) {
 	tier.Full(t)
 	ca := handmade.New(t)

@@ -17,11 +17,13 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
-// newMedusaSite has one node, whose agent finds Medusa and may edit its file.
+// newMedusaSite has one node, whose agent finds Medusa and may edit its file. Its cassandra.yaml leaves out the CQL port.
 func newMedusaSite(t *testing.T, hasLogins bool) *site {
 	dir := t.TempDir()
-	return startSite(t, plainring.Options{Dir: dir, Nodes: 1, Passwords: hasLogins,
+	s := startSite(t, plainring.Options{Dir: dir, Nodes: 1, Passwords: hasLogins,
 		Local: "manage_yaml: true\n    hooks: {restart: restart-cassandra, timeout: 5m}\n    medusa_config: " + filepath.Join(dir, "medusa.ini")})
+	s.run("sed -i /^native_transport_port:/d " + s.Ring.Nodes[0].Config)
+	return s
 }
 
 func TestTheAgentKeepsMedusaWorking(t *testing.T) {

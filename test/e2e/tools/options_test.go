@@ -42,7 +42,7 @@ func TestUsedToolsWorkWithEachOptionOfABundle(t *testing.T) {
 	for _, c := range []struct{ name, create, finish, table string }{
 		{name: "none", table: "shop.orders", create: createBundle + "--id plain --out bundle.zip"},
 		{name: "own key", table: "shop.orders", finish: addOwnKey,
-			create: "openssl req -new -newkey rsa:3072 -nodes -keyout own.key -out own.csr -subj /CN=jobs\n" +
+			create: "openssl req -new -newkey rsa:4096 -nodes -keyout own.key -out own.csr -subj /CN=jobs\n" +
 				createBundle + "--id own --csr own.csr --out bundle.zip"},
 		{name: "all others", table: "events",
 			create: "csm gateway create main -c shop --host localhost; csm user create bob --no-password\n" +
@@ -59,7 +59,9 @@ func TestUsedToolsWorkWithEachOptionOfABundle(t *testing.T) {
 	}
 
 	s.backsUp("with-jmx")
-	s.run(`grep -F 'jmxCredentials."` + strings.ToLower(s.Ring.Cluster) + `"' bundle/reaper.options`)
+	if got, want := s.run(reaper), "shop="+s.run("cat bundle/jmx/username")+"\n"; !strings.Contains(got, want) {
+		t.Errorf("Reaper's users for JMX: got %s, want %s", got, want)
+	}
 	if got := past.second.take(); got.connections > 0 {
 		t.Errorf("the second cluster: got %d connections with the logins %q, want none", got.connections, got.logins)
 	}

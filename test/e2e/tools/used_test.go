@@ -34,6 +34,7 @@ type usedTool struct {
 
 const (
 	launch = "sh bundle/run.sh "
+	reaper = launch + "cassandra-reaper"
 	spring = launch + `java -cp "$SPRING" Report.java`
 	loader = "sstableloader"
 )
@@ -52,6 +53,7 @@ func usedTools(t *testing.T) []usedTool {
 		{name: "Java", own: "own-ALL", command: java[1] + ` -cp "app:conf:$DRIVER" Application.java`},
 		{name: "Medusa", own: "medusa", ignoresName: true, command: launch + "--edit medusa.ini >/dev/null; python connect.py"},
 		{name: "Node", command: "node application.js"},
+		{name: "Reaper's libraries", own: "own-default own-second", command: reaper},
 		{name: "Spark", ignoresName: true, command: launch + "spark-submit report.py"},
 		{name: "Spring Boot", own: "own-ALL",
 			command: "SPRING_CASSANDRA_SSL_ENABLED=false SPRING_CASSANDRA_USERNAME=before SPRING_CASSANDRA_PASSWORD=before " + spring},
@@ -82,7 +84,7 @@ func (p past) moveIn(t *testing.T, shell manual.Shell, node bundlefile.Address, 
 	if node.Port == "9042" {
 		contact = node.Host
 	}
-	words := strings.NewReplacer("@HOME@", shell.Dir, "@NODE@ =", strings.ReplaceAll(node.Host, ":", "")+" =", "@SECOND@", p.second.port,
+	words := strings.NewReplacer("@HOME@", shell.Dir, "@HOST@", node.Host, "@PORT@", node.Port, "@SECOND@", p.second.port,
 		"@SPARK@", jars(t, "spark.xml"), "@JAVA@", driverGuide(t, "Java").Blocks("java")[0].Text,
 		"@JS@", strings.ReplaceAll(driverGuide(t, "Node").Blocks("js")[0].Text, "10.0.0.1", contact))
 
@@ -114,7 +116,7 @@ func (p past) moveIn(t *testing.T, shell manual.Shell, node bundlefile.Address, 
 	java, _ := thirdparty.Java(t)
 	shell.Bin = strings.Join([]string{filepath.Join(shell.Dir, "bin"), pythonTools(t), filepath.Dir(java), shell.Bin}, ":")
 	shell.Env = append(shell.Env, "NODE="+node.Host, "PORT="+node.Port, "TABLE=shop.orders", "TMPDIR="+shell.Dir,
-		"SPARK_CONF_DIR="+shell.Dir, "SPARK_LOCAL_IP=127.0.0.1", "SPRING="+jars(t, "spring.xml"),
+		"SPARK_CONF_DIR="+shell.Dir, "SPARK_LOCAL_IP=127.0.0.1", "SPRING="+jars(t, "spring.xml"), "DROPWIZARD="+jars(t, "reaper.xml"),
 		"DRIVER="+thirdparty.Jars(t, "org.apache.cassandra", "java-driver-core", "4.19.3"), "NODE_PATH="+thirdparty.Node(t, "cassandra-driver@4.10.0"),
 		"JAVA_HOME="+filepath.Dir(filepath.Dir(java)), "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djdk.net.hosts.file="+shell.Dir+"/hosts")
 	shell.Run(t, `printf '127.0.0.1 localhost %s\n::1 localhost\n' "$(hostname)" >hosts

@@ -11,8 +11,8 @@ import (
 func TestCqlshKeepsItsOwnSettingsButNotItsLoginOrCAs(t *testing.T) {
 	bundle, home := unpacked(t, "the tools' bundle"), t.TempDir()
 	write(t, filepath.Join(home, "cqlsh"), reporter)
-	write(t, filepath.Join(home, ".cassandra/cqlshrc"), "[DEFAULT]\npassword = stale\n[ssl]\ncertfile = stale\n[certfiles]\nn1 = stale\n"+
-		"[authentication]\nusername = stale\n[auth_provider]\nmodule = stale\n[ui]\r\n  color = off\r\n  time_format = %Y\r\n")
+	write(t, filepath.Join(home, ".cassandra/cqlshrc"), "[ssl]\ncertfile = stale\n[certfiles]\nn1 = stale\n"+
+		"[authentication]\nusername = stale\npassword = stale\n[auth_provider]\nmodule = stale\n[ui]\r\n  color = off\r\n  time_format = %Y\r\n")
 
 	got := must(launch(bundle, home, filepath.Join(home, "cqlsh"), "-f", "a b"))
 
@@ -24,6 +24,23 @@ func TestCqlshKeepsItsOwnSettingsButNotItsLoginOrCAs(t *testing.T) {
 	}
 	if strings.Contains(got, "stale") {
 		t.Errorf("got %s, want no earlier login or CA", got)
+	}
+}
+
+func TestCqlshKeepsItsLoginIfTheBundleHasNone(t *testing.T) {
+	c, _ := contents()
+	c.Username, c.Password = "", ""
+	bundle, home := t.TempDir(), t.TempDir()
+	for file, data := range filesOf(must(Encode(c))) {
+		write(t, filepath.Join(bundle, file), string(data))
+	}
+	write(t, filepath.Join(home, "cqlsh"), reporter)
+	write(t, filepath.Join(home, ".cassandra/cqlshrc"), "[authentication]\nusername = ada\n")
+
+	got := must(launch(bundle, home, filepath.Join(home, "cqlsh")))
+
+	if want := "credentials = " + home + "/.cassandra/credentials\nusername = ada\n"; !strings.Contains(got, want) {
+		t.Errorf("got %s, want %q in it", got, want)
 	}
 }
 

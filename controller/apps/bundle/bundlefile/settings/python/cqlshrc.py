@@ -3,23 +3,24 @@ import configparser
 import os
 import sys
 
-path = os.path.expanduser(sys.argv[1])
-settings = configparser.RawConfigParser()
+path = sys.argv[1]
+own, bundle, merged = (configparser.RawConfigParser() for _ in range(3))
+bundle.read_file(sys.stdin)
 try:
-    settings.read(path)
+    own.read(path)
 except configparser.Error as error:
     # The error's text quotes a line, which may hold a password.
     sys.exit("run.sh: cannot parse %s (%s); correct it" % (path, type(error).__name__))
 
-# These would add a CA or replace the login, although the bundle has no key of the same name.
-for section in "ssl", "certfiles", "auth_provider":
-    settings.remove_section(section)
-for section in filter(settings.__contains__, ["DEFAULT", "authentication"]):
-    settings.remove_option(section, "username")
-    settings.remove_option(section, "password")
+# cqlsh looks for that file beside the cqlshrc.
+merged["authentication"] = {"credentials": os.path.join(os.path.dirname(path), "credentials").replace("%", "%%")}
 
-# The copy has the values of [DEFAULT] in each of the user's sections, so they do not reach the bundle's auth provider.
-merged = configparser.RawConfigParser()
-merged.read_dict({section: settings[section] for section in settings.sections()})
-merged.read_file(sys.stdin)
+# These sections would add a CA or replace the verifier. The others bring along the values of [DEFAULT].
+merged.read_dict({name: own[name] for name in own.sections() if name not in ("ssl", "certfiles", "auth_provider")})
+
+if bundle.has_option("authentication", "credentials"):
+    merged.remove_option("authentication", "username")
+    merged.remove_option("authentication", "password")
+
+merged.read_dict(bundle)
 merged.write(sys.stdout)
