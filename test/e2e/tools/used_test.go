@@ -104,7 +104,7 @@ func (p past) moveIn(t *testing.T, shell manual.Shell, node bundlefile.Address, 
 	must(t, err)
 	files["report.py"] = report
 	files["bin/dsbulk"] = fmt.Appendf(nil, "#!/bin/sh\nexec java -cp 'conf:%s' com.datastax.oss.dsbulk.runner.DataStaxBulkLoader \"$@\"", jars(t, "dsbulk.xml"))
-	files["bin/sstableloader"] = fmt.Appendf(nil, "#!/bin/sh\nexec java @%s -Dcassandra.config=file://%s -Dcassandra.storagedir=tool "+
+	files["bin/sstableloader"] = fmt.Appendf(nil, "#!/bin/sh\nexec java @%s -Djava.net.preferIPv4Stack=false -Dcassandra.config=file://%s -Dcassandra.storagedir=tool "+
 		"-Dlogback.configurationFile=%s/logback-tools.xml -cp '%[3]s/lib/*' org.apache.cassandra.tools.BulkLoader \"$@\"", dist.Arguments(), config, dist.Dir)
 
 	for name, data := range files {

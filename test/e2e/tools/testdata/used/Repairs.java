@@ -4,6 +4,7 @@ import io.dropwizard.cassandra.CassandraFactory;
 import io.dropwizard.configuration.YamlConfigurationFactory;
 import io.dropwizard.jackson.Jackson;
 import io.dropwizard.lifecycle.setup.LifecycleEnvironment;
+import io.dropwizard.logging.common.BootstrapLogging;
 import java.io.File;
 import java.util.Map;
 
@@ -17,6 +18,7 @@ public class Repairs {
         for (String key : new String[] {"basic.request.timeout", "advanced.connection.init-query-timeout", "advanced.control-connection.timeout"}) {
             System.setProperty("datastax-java-driver." + key, "60s"); // the machine may be loaded
         }
+        BootstrapLogging.bootstrap();
         var settings = new YamlConfigurationFactory<>(Repairs.class, null, Jackson.newObjectMapper(), "dw").build(new File("cassandra-reaper.yaml"));
         System.out.println(settings.jmxAuth.get("username") + " " + settings.jmxCredentials.get("second").get("username"));
         settings.jmxCredentials.forEach((cluster, login) -> System.out.println(cluster + "=" + login.get("username")));

@@ -4,6 +4,7 @@ jmxCredentials:
   shop: {username: before, password: before}
 cassandra:
   type: basic
+  compression: none
   contactPoints: [{host: "@HOST@", port: @PORT@}]
   loadBalancingPolicy: {type: default, localDataCenter: dc1}
   authProvider: {type: plain-text, username: before, password: before}
