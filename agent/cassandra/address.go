@@ -80,18 +80,21 @@ func (r *reader) address(top *snakeyaml.Mapping, key, ifKey string, absent func(
 			return bad(key, ifKey+" is set as well, which Cassandra refuses")
 		}
 		name, _ := top.Scalar(ifKey)
-		six, _ := top.Boolean(ifKey+"_prefer_ipv6", false)
+		preferred := preferIPv4
+		if six, _ := top.Boolean(ifKey+"_prefer_ipv6", false); six {
+			preferred = preferIPv6
+		}
 		addrs, err := r.o.Interface(name)
 		if err != nil {
 			return bad(ifKey, err.Error())
 		}
-		if a, found := pick(fromNet(addrs), six); found {
+		if a, found := preferred.pick(fromNet(addrs)); found {
 			return a
 		}
 		return bad(ifKey, "the interface "+name+" has none")
 	}
 	if host == "" && ok {
-		return netip.AddrFrom4([4]byte{127, 0, 0, 1}) // java.net.InetAddress resolves an empty name to loopback
+		return r.inst.family.loopback() // java.net.InetAddress resolves an empty name to loopback
 	}
 	if host == "" {
 		a, err := absent()
@@ -126,23 +129,10 @@ func (r *reader) lookup(host string) (netip.Addr, error) {
 	if err != nil {
 		return netip.Addr{}, err
 	}
-	if a, found := pick(all, false); found {
+	if a, found := r.inst.family.pick(all); found {
 		return a, nil
 	}
 	return netip.Addr{}, fmt.Errorf("%s has no address", host)
-}
-
-// pick takes the first address of the preferred family, else the first (java.net prefers IPv4).
-func pick(all []netip.Addr, six bool) (netip.Addr, bool) {
-	for _, a := range all {
-		if a.Unmap().Is4() != six {
-			return a.Unmap().WithZone(""), true
-		}
-	}
-	if len(all) > 0 {
-		return all[0].Unmap().WithZone(""), true
-	}
-	return netip.Addr{}, false
 }
 
 func fromNet(addrs []net.Addr) (out []netip.Addr) {

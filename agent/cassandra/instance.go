@@ -128,6 +128,9 @@ type Instance struct {
 	Table procfs.Table
 
 	document document
+	// family is that of the JVM. hasSeenFamily is false if it comes from files.
+	family        family
+	hasSeenFamily bool
 }
 
 // Section is one TLS section after Cassandra's own computation of defaults.
@@ -262,7 +265,7 @@ func (i *Instance) names(internode, client bool) certificate.Names {
 		add(i.Broadcast)
 		if i.Listen.IsLoopback() && i.Listen.Is4() {
 			// Cassandra does not bind outbound links: on loopback each of them comes from 127.0.0.1.
-			add(netip.AddrFrom4([4]byte{127, 0, 0, 1}))
+			add(loopbackIPv4)
 		}
 	}
 	if client && i.NativeTransport {

@@ -9,6 +9,9 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
+// DefaultJMXPort is that of Apache's cassandra-env.sh.
+const DefaultJMXPort = 7199
+
 // JMX describes how the management port is exposed.
 type JMX struct {
 	// Port is 0 where none is opened. Remote says that it is not bound to loopback.

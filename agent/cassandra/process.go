@@ -178,14 +178,3 @@ func from(work, path string) string {
 	}
 	return filepath.Join(work, path)
 }
-
-// RunningJMXPort returns the JMX port on the command line of the Cassandra with this cassandra.yaml, or 0. It believes only the
-// processes of uid, because another user could fake one to receive the agent's JMX login.
-func RunningJMXPort(table procfs.Table, config string, uid int) uint16 {
-	own := slices.DeleteFunc(table.Processes(), func(p procfs.Process) bool { return !p.IsCassandra() || !p.Status().BelongsTo(uid) })
-	p, found := findProcess(own, config)
-	if !found {
-		return 0
-	}
-	return readJMX(optionsOf(p)).Port
-}

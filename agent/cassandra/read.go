@@ -155,6 +155,7 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.inst.RequestTimeout = requestTimeout(top)
 	r.authenticators(top)
 	r.inst.options = readOptions(top)
+	r.chooseFamily()
 	r.addresses(top)
 	r.portProperties()
 	r.hostNames(top)
@@ -195,7 +196,7 @@ func (r *reader) authenticators(top *snakeyaml.Mapping) {
 	if !i.OldProtocols {
 		r.add(Finding{Code: "cql-newer-only", Severity: Info, Line: top.LineOf("native_transport_allow_older_protocols"),
 			Message: "CQL protocols before version 5 are refused, so the agent does not read connected clients and ranges; proofs of the port work",
-			Remedy:  "nothing, if you can do without; else set native_transport_allow_older_protocols: true"})
+			Remedy:  "`csm cluster secure` and `csm db` need native_transport_allow_older_protocols: true"})
 	}
 }
 

@@ -321,6 +321,11 @@ func (d *doctor) store(instance string, s *cassandra.Store) {
 func (d *doctor) reload(ctx context.Context, instance string, in config.Instance, running bool) {
 	c := in.Command()
 	path, own, err := c.Program()
+	var closed error
+	if running && len(in.Reload.Command) == 0 {
+		closed = c.TryPort(ctx)
+	}
+
 	switch {
 	case in.Reload.Polls():
 		d.add(instance+" reload", "warning", "install nodetool or Java, then remove reload.way from agent.yaml",
@@ -340,9 +345,11 @@ func (d *doctor) reload(ctx context.Context, instance string, in config.Instance
 	case err != nil:
 		d.add(instance+" reload", "bad", "set reload.command in agent.yaml to a program with its full path",
 			"%s is not found: %v", c.Path, err)
+	case closed != nil:
+		d.add(instance+" reload", "bad", "set jmx.host and jmx.port in agent.yaml", "%v", closed)
 	case own:
 		d.add(instance+" reload", "good", "", "there is no nodetool: our own client of JMX, run by %s", path)
 	default:
-		d.add(instance+" reload", "good", "", "%s %v", path, c.Args)
+		d.add(instance+" reload", "good", "", "%s %v", path, c.Current().Args)
 	}
 }

@@ -129,7 +129,7 @@ type CQL struct {
 
 // JMX is where nodetool, or what takes its place, finds the instance.
 type JMX struct {
-	// Address of the port. Default: `127.0.0.1`.
+	// Address of the port. Default: where the running Cassandra listens, or `127.0.0.1`.
 	Host string `yaml:"host"`
 	// Port number. Default: that of the running Cassandra, or `7199`.
 	Port int `yaml:"port"`
@@ -409,17 +409,14 @@ func (in Instance) ReadOptions() cassandra.Options {
 
 // Command is the fixed reload command of the instance.
 func (in Instance) Command() reload.Command {
-	host, port := in.JMX.Host, in.JMX.Port
-	if host == "" {
-		host = "127.0.0.1"
-	}
-	if port == 0 {
-		port = 7199
-	}
-	c := reload.ByNodetool(host, uint16(port), in.JMX.login()...)
+	port := uint16(in.JMX.Port)
+	c := reload.ByNodetool(cmp.Or(in.JMX.Host, "127.0.0.1"), cmp.Or(port, cassandra.DefaultJMXPort), in.JMX.login()...)
 	c.Way, c.Java = cmp.Or(reload.Way(in.Reload.Way), reload.Auto), in.Reload.Java
-	if in.JMX.Port == 0 {
-		c.FindPort = func() uint16 { return cassandra.RunningJMXPort(procfs.Host, in.Config, os.Getuid()) }
+	if in.JMX.Host == "" || port == 0 {
+		c.FindJMX = func() (string, uint16) {
+			running := cassandra.RunningJMX(procfs.Host, in.Config, os.Getuid(), port)
+			return cmp.Or(in.JMX.Host, running.Addr().String()), running.Port()
+		}
 	}
 	if in.JMX.User == "" {
 		c.LoginFile = in.JMXLoginFile()

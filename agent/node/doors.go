@@ -123,7 +123,7 @@ func whyNoRestorePort(inst *cassandra.Instance) string {
 }
 
 func (n *Node) whyNeedsRemoteJMX() string {
-	if n.inst.JMX.IsClosed() || slices.Contains([]string{"", "localhost", "127.0.0.1"}, n.o.Instance.JMX.Host) {
+	if n.inst.JMX.IsClosed() || slices.Contains([]string{"", "localhost", "127.0.0.1", "::1"}, n.o.Instance.JMX.Host) {
 		return ""
 	}
 	return "remove jmx.host from agent.yaml, so that the agent uses loopback"

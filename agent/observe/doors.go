@@ -134,7 +134,7 @@ func (r *Round) tryLocalJMX(ctx context.Context) Outcome {
 	if !r.JMX.Login {
 		return lost
 	}
-	return tryJMXLogin(ctx, netip.AddrFrom4([4]byte{127, 0, 0, 1}), r.JMX.Port)
+	return tryJMXLogin(ctx, r.LocalJMX(), r.JMX.Port)
 }
 
 func tryJMXLogin(ctx context.Context, host netip.Addr, port uint16) Outcome {

@@ -30,7 +30,7 @@ func (r instanceReloader) Audit(ctx context.Context, add, remove []string) (live
 }
 
 func (c Command) audit(ctx context.Context, add, remove []string) (Output, error) {
-	t, err := targetOf(c.current().Args)
+	t, err := targetOf(c.Current().Args)
 	if err != nil || c.Way == "" {
 		return Output{}, fault.New(fault.Unavailable, "jmx-unknown", "the agent needs JMX without TLS, and no reload command of your own")
 	}

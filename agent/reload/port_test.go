@@ -2,19 +2,18 @@ package reload
 
 import "testing"
 
-func TestEachCommandGoesToThePortThatJMXHasNow(t *testing.T) {
-	var running uint16
+func TestEachCommandGoesToWhereJMXListensNow(t *testing.T) {
+	var running target
 	c := ByNodetool("127.0.0.1", 7199)
-	c.Way, c.FindPort = Auto, func() uint16 { return running }
+	c.Way, c.FindJMX = Auto, func() (string, uint16) { return running.host, running.port }
 
-	for _, step := range []struct{ running, want uint16 }{{0, 7199}, {7299, 7299}, {0, 7199}} {
-		running = step.running
-		got, err := targetOf(c.current().Args)
+	for _, running = range []target{{host: "127.0.0.1", port: 7299}, {host: "::1", port: 7199}} {
+		got, err := targetOf(c.Current().Args)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got.port != step.want {
-			t.Errorf("Cassandra on %d: got the port %d, want %d", running, got.port, step.want)
+		if got.host != running.host || got.port != running.port {
+			t.Errorf("got %s port %d, want %s port %d", got.host, got.port, running.host, running.port)
 		}
 	}
 }

@@ -51,8 +51,8 @@ type Command struct {
 	Java string `json:"java,omitempty"`
 	// LoginFile has the agent's login to JMX, if it exists. JMX ignores a login that it does not ask for.
 	LoginFile string `json:"login_file,omitempty"`
-	// FindPort returns the JMX port of the running Cassandra, which then replaces that of Args, or 0. It is nil if the port is fixed.
-	FindPort func() uint16 `json:"-"`
+	// FindJMX returns where JMX listens now, which replaces the host and port of Args. It is nil if both are fixed.
+	FindJMX func() (host string, port uint16) `json:"-"`
 	// Dir and Env apply to the process. A nil Env passes on only PATH and the helper's home, Java and Cassandra
 	// folders.
 	Dir string   `json:"dir,omitempty"`

@@ -24,7 +24,7 @@ const maxRing = 192 << 10
 func (c Command) run(ctx context.Context, kept int) (Output, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.limit())
 	defer cancel()
-	c = c.current()
+	c = c.Current()
 	out, did, jmxErr := c.direct(ctx)
 	switch {
 	case did:
@@ -77,7 +77,7 @@ func (c Command) runDirect(ctx context.Context) (Output, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.limit())
 	defer cancel()
 
-	out, did, err := c.current().direct(ctx)
+	out, did, err := c.Current().direct(ctx)
 	if !did {
 		return out, fault.New(fault.Unavailable, "jmx-unknown", "plain JMX gives no answer").Do("run nodetool")
 	}

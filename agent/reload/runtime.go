@@ -65,7 +65,7 @@ func (c Command) readRuntime(ctx context.Context) (Output, error) {
 }
 
 func (c Command) dialJMX(ctx context.Context) (*jmx.Conn, error) {
-	t, err := targetOf(c.current().Args)
+	t, err := targetOf(c.Current().Args)
 	if err != nil || c.Way == "" { // an operator's own command does not say where JMX listens
 		return nil, errIndirect
 	}

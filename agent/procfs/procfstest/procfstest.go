@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -16,7 +17,7 @@ type Process struct {
 	// PID is 0 for a hidden process, which shows only its sockets.
 	PID, UID          int
 	Args, Environment []string
-	// Listens holds IPv4 addresses with ports.
+	// Listens holds addresses with ports.
 	Listens []string
 }
 
@@ -50,8 +51,11 @@ func Write(t testing.TB, dir string, processes ...Process) {
 
 		for i, text := range p.Listens {
 			address := netip.MustParseAddrPort(text)
-			host, inode := binary.NativeEndian.Uint32(address.Addr().AsSlice()), p.PID<<16|int(address.Port())
-			sockets += fmt.Sprintf("0: %08X:%04X 00000000:0000 0A 0:0 0:0 0 %d 0 %d\n", host, address.Port(), p.UID, inode)
+			host, inode := "", p.PID<<16|int(address.Port())
+			for word := range slices.Chunk(address.Addr().AsSlice(), 4) {
+				host += fmt.Sprintf("%08X", binary.NativeEndian.Uint32(word))
+			}
+			sockets += fmt.Sprintf("0: %s:%04X 00000000:0000 0A 0:0 0:0 0 %d 0 %d\n", host, address.Port(), p.UID, inode)
 			if p.PID != 0 {
 				must(os.Symlink(fmt.Sprintf("socket:[%d]", inode), filepath.Join(dir, folder, "fd", fmt.Sprint(i+3))))
 			}
