@@ -82,6 +82,13 @@ func joinCommand() *cobra.Command {
 			}
 			ids = append(ids, id)
 		}
+		if configPath(cmd, false) == config.DefaultPath { // the file of the service
+			units := setup.PlanProxy(cmd.Context())
+			if err := applyUnits(cmd.Context(), cli.Of(cmd), units); err != nil {
+				return err
+			}
+			changed = changed || units.Any()
+		}
 		return printIdentities(cli.Of(cmd), ids, changed, "`csm-agent run` looks after the node from here")
 	}
 	return c
@@ -148,11 +155,8 @@ func setUp(cmd *cobra.Command, r setup.Request, start, dryRun bool) error {
 		return err
 	}
 	prepareChanges(g, h)
-	if err := units.Apply(cmd.Context()); err != nil {
+	if err := applyUnits(cmd.Context(), g, units); err != nil {
 		return err
-	}
-	for _, d := range units.DropIns {
-		g.Say("%-15s updated %s", "systemd", d.Path())
 	}
 
 	if h.Identity != nil {
@@ -183,6 +187,16 @@ func setUp(cmd *cobra.Command, r setup.Request, start, dryRun bool) error {
 		return nil
 	}
 	return startAgent(cmd, h, unit, managed, h.Changed() || units.Restart || lacksFolder)
+}
+
+func applyUnits(ctx context.Context, g *cli.Global, units setup.UnitChanges) error {
+	if err := units.Apply(ctx); err != nil {
+		return err
+	}
+	for _, d := range units.DropIns {
+		g.Say("%-15s updated %s", "systemd", d.Path())
+	}
+	return nil
 }
 
 // printJoinState is the result of a dry run, and of a join that the service continues.

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/agent/service"
+	"github.com/cassandra-security-manager/csm/agent/setup"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -69,6 +70,11 @@ func installService(g *cli.Global, o service.Options, m service.Manager) error {
 	if err := m.Install(); err != nil {
 		return err
 	}
+	ctx := context.Background() // each call of systemctl has its own limit
+	if err := applyUnits(ctx, g, setup.PlanProxy(ctx)); err != nil {
+		return err
+	}
+
 	if service.Joined(o.Config) == nil {
 		g.Say("installed; next: csm-agent service start")
 		return nil

@@ -57,7 +57,10 @@ func (h *Host) PlanUnits(ctx context.Context, u Unit, start, helper bool) (c Uni
 	if socket := systemd.Show(ctx, restartSocket); helper && (socket.Disabled() || !socket.Active()) {
 		c.Enable = append(c.Enable, restartSocket)
 	}
-	if !start || !h.Account.Is(u.User) {
+	if !h.Account.Is(u.User) {
+		return c, nil
+	}
+	if c.planProxy(); !start {
 		return c, nil
 	}
 

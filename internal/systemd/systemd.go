@@ -3,16 +3,10 @@ package systemd
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -61,31 +55,4 @@ func Run(ctx context.Context, args ...string) (string, error) {
 			strings.Join(args, " "), strings.TrimSpace(string(out))).Do("see `journalctl -u 'csm-*'`")
 	}
 	return string(out), nil
-}
-
-// DropIn is a file that adds settings to a unit. With an empty Text, the file must not exist.
-type DropIn struct{ Unit, Name, Text string }
-
-// Path returns the place of the file.
-func (d DropIn) Path() string { return "/etc/systemd/system/" + d.Unit + ".d/" + d.Name + ".conf" }
-
-// Differs reports whether Write would change the file.
-func (d DropIn) Differs() bool {
-	present, _ := os.ReadFile(d.Path()) // a missing file is empty
-	return string(present) != d.Text
-}
-
-// Write stores or removes the file, and has systemd read it.
-func (d DropIn) Write(ctx context.Context) (err error) {
-	if d.Text == "" {
-		err = os.Remove(d.Path())
-	} else if err = os.MkdirAll(filepath.Dir(d.Path()), 0o755); err == nil {
-		err = atomicfile.Replace(d.Path(), []byte(d.Text), 0o644)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("write %s: %w", d.Path(), err)
-	}
-
-	_, err = Run(ctx, "daemon-reload")
-	return err
 }
