@@ -35,8 +35,8 @@ func (n *Node) leafOf(s *cassandra.Store) *x509.Certificate {
 	return n.certified[s.Name].leaf
 }
 
-// uncertifiedAddresses returns the addresses that the node has taken since CSM issued the certificate of a store.
-func (n *Node) uncertifiedAddresses(s *cassandra.Store) []string {
+// leafWithAddresses returns the certificate of a store if CSM has put it there for the node's addresses, or nil.
+func (n *Node) leafWithAddresses(s *cassandra.Store) *x509.Certificate {
 	facts, target := n.factsOf(s.Name), n.targetOf(s.Name)
 	if target == nil || target.TrustOnly || facts.Generation == 0 || len(facts.LeafSha256) == 0 {
 		return nil
@@ -45,14 +45,44 @@ func (n *Node) uncertifiedAddresses(s *cassandra.Store) []string {
 	if g := target.Signing; g != nil && len(g.Ips) == 0 { // the operator chose certificates without addresses
 		return nil
 	}
+	return n.leafOf(s)
+}
 
-	leaf := n.leafOf(s)
+// uncertifiedAddresses returns the addresses that the node has taken since CSM issued the certificate of a store.
+func (n *Node) uncertifiedAddresses(s *cassandra.Store) []string {
+	leaf := n.leafWithAddresses(s)
 	if leaf == nil {
 		return nil
 	}
 
 	certified := certificate.OfCertificate(leaf).IPStrings()
-	return slices.DeleteFunc(slices.Clone(facts.GetRequired().GetIps()), func(ip string) bool { return slices.Contains(certified, ip) })
+	return slices.DeleteFunc(slices.Clone(n.factsOf(s.Name).GetRequired().GetIps()), func(ip string) bool { return slices.Contains(certified, ip) })
+}
+
+// clientNameFindings reports a reverse name that is newer than the certificate, or that the controllers could not confirm.
+func (n *Node) clientNameFindings(s *cassandra.Store) []*agentv1.Finding {
+	if !slices.Contains(s.Ports, n.inst.CQLPort()) || n.followsManifest() { // a pod has the names of its rule
+		return nil
+	}
+
+	n.mu.Lock()
+	names := n.checks.reverse.clientNames(n.inst)
+	n.mu.Unlock()
+	if len(names) == 0 {
+		return nil
+	}
+	return uncertifiedClientName(s.Name, n.leafWithAddresses(s), names)
+}
+
+func uncertifiedClientName(store string, leaf *x509.Certificate, names []cassandra.HostName) []*agentv1.Finding {
+	for _, h := range names {
+		if leaf != nil && h.Name != "localhost" && !cassandra.Certifies(leaf, h.Name) {
+			return []*agentv1.Finding{{Code: "client-name-not-certified", Severity: string(cassandra.Error), Store: store,
+				Message: fmt.Sprintf("Java clients refuse the node: %s resolves back to %s, which its certificate lacks", h.Addresses[0], h.Name),
+				Remedy:  "run `csm cluster keep-names`"}}
+		}
+	}
+	return nil
 }
 
 // addressFindings says who refuses a store whose certificate lacks addresses. Peers that do so keep the node down, so that pages.

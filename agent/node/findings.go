@@ -21,6 +21,7 @@ func (n *Node) hostFindings() (out []*agentv1.Finding) {
 	out = slices.Concat(n.passwords, n.deletions, n.migration.runner.Findings(), hostcheck.StateFindings(n.folder.Dir(), n.folder.InstallDir()))
 	for i, s := range n.inst.Stores {
 		out = append(out, addressFindings(n.inst, s, n.uncertifiedAddresses(s))...)
+		out = append(out, n.clientNameFindings(s)...)
 		if i < len(n.stores) && n.stores[i].Detail != "" {
 			if f := hostcheck.RestartFinding(s); f != nil {
 				out = append(out, f)

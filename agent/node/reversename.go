@@ -25,13 +25,48 @@ type reverseName struct {
 	resolved time.Time
 	// isSuspect is true while Cassandra cannot reach its own port, and this name may be the cause.
 	isSuspect bool
+	// forClients are the reverse names of the addresses for clients. The Java driver verifies such a name in place of the address.
+	forClients []cassandra.HostName
+	clients    []netip.Addr
+}
+
+func clientAddresses(inst *cassandra.Instance) []netip.Addr {
+	if !inst.NativeTransport {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Compact([]netip.Addr{inst.BroadcastRPC, inst.RPC}), netip.Addr.IsUnspecified)
+}
+
+func resolveReverseNames(ctx context.Context, inst *cassandra.Instance) reverseName {
+	r := reverseName{name: confirmedNameOf(ctx, inst.Broadcast), address: inst.Broadcast, clients: clientAddresses(inst)}
+
+	for _, address := range r.clients {
+		name := r.name
+		if address != r.address {
+			name = confirmedNameOf(ctx, address)
+		}
+		if name != "" {
+			r.forClients = append(r.forClients, cassandra.HostName{Name: name, Addresses: []netip.Addr{address}})
+		}
+	}
+	return r
+}
+
+// clientNames leaves out those of addresses that the node no longer has.
+func (r reverseName) clientNames(inst *cassandra.Instance) []cassandra.HostName {
+	if !slices.Equal(r.clients, clientAddresses(inst)) {
+		return nil
+	}
+	return r.forClients
 }
 
 // lookUpReverseName runs on the health goroutine, because many networks never answer such a lookup.
 func (n *Node) lookUpReverseName(ctx context.Context, inst *cassandra.Instance, ring selfcheck.Report) {
 	r := n.checks.reverse
-	if r.address != inst.Broadcast || n.o.Clock.Since(r.resolved) > reverseValidFor {
-		r = reverseName{name: confirmedNameOf(ctx, inst.Broadcast), address: inst.Broadcast, resolved: n.o.Clock.Now()}
+	hasMoved := r.address != inst.Broadcast || !slices.Equal(r.clients, clientAddresses(inst))
+	if hasMoved || n.o.Clock.Since(r.resolved) > reverseValidFor {
+		r = resolveReverseNames(ctx, inst)
+		r.resolved = n.o.Clock.Now()
 	}
 
 	ownPort := ring.Result(selfcheck.OwnPort)
@@ -62,8 +97,23 @@ func confirmedNameOf(ctx context.Context, address netip.Addr) string {
 	return strings.ToLower(strings.TrimSuffix(names[0], "."))
 }
 
-// addTo returns the host names of cassandra.yaml with this one. It counts as dialled only once it is suspect.
+// addTo returns the host names of cassandra.yaml with the reverse names.
 func (r reverseName) addTo(inst *cassandra.Instance) []cassandra.HostName {
+	names := slices.Clone(r.withBroadcastName(inst))
+
+	for _, client := range r.clientNames(inst) {
+		at := slices.IndexFunc(names, func(h cassandra.HostName) bool { return h.Name == client.Name })
+		if at < 0 {
+			names = append(names, client)
+		} else if !names[at].Dialled && !slices.Contains(names[at].Addresses, client.Addresses[0]) {
+			names[at].Addresses = slices.Concat(names[at].Addresses, client.Addresses)
+		}
+	}
+	return names
+}
+
+// withBroadcastName counts that name as dialled only once it is suspect.
+func (r reverseName) withBroadcastName(inst *cassandra.Instance) []cassandra.HostName {
 	hasOwnName := slices.ContainsFunc(inst.HostNames, func(h cassandra.HostName) bool { return h.Dialled && !h.IsSeed })
 	if r.name == "" || r.address != inst.Broadcast || hasOwnName {
 		return inst.HostNames

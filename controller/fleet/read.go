@@ -214,7 +214,8 @@ func scanNodeView(r state.Scanner) (n Node, err error) {
 	n.Agent.Region, n.Agent.RegionSource, n.Agent.chooses = a.GetChoice().GetRegion(), a.GetChoice().GetSource(), a.Choice != nil
 	n.Instance = Instance{ClusterName: c.ClusterName, HostID: c.HostId, ConfigPath: c.ConfigPath,
 		ListenAddress: c.ListenAddress, BroadcastAddress: c.BroadcastAddress,
-		RPCAddress: c.RpcAddress, StoragePort: c.StoragePort, NativePort: c.NativePort, Datacenter: c.Datacenter,
+		RPCAddress: c.RpcAddress, BroadcastRPCAddress: c.BroadcastRpcAddress,
+		StoragePort: c.StoragePort, NativePort: c.NativePort, Datacenter: c.Datacenter,
 		Rack: c.Rack, Version: c.CassandraVersion, Running: c.Running, InternodeTLS: tlsMode(c.Internode)}
 	n.Links, n.Instance.Reload = ring.LinksFrom(n.Name, c.Links), move.ReloadOf(&c)
 	n.Instance.Allows = allowedChanges(c.Migration)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/activity"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -141,6 +142,7 @@ func (s *server) agentAPI() *agentapi.Server {
 		RingLogin:   s.Database.AgentLogin,
 		JMXLogins:   s.Database.JMXLogins,
 		MedusaFiles: s.bundles().MedusaFiles,
+		AddNames:    hostnames.ReverseNames{Store: s.Store, Log: s.node, Resolver: net.DefaultResolver, Rules: s.hostNames().Rules}.Add,
 		Relays:      s.Relays,
 		Tickets:     s.Tickets.Config,
 		Met:         func(result string) { s.Metrics.Handshakes.WithLabelValues(result).Inc() },

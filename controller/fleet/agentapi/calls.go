@@ -2,6 +2,7 @@ package agentapi
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -20,6 +21,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+var issuingMoves = []agentv1.MoveKind{agentv1.MoveKind_MOVE_KIND_FIRST, agentv1.MoveKind_MOVE_KIND_RENEW, agentv1.MoveKind_MOVE_KIND_TAKE_OVER}
+
 // ClaimMove proposes a claim. If the wave is busy, the agent's stream later tells it when to retry.
 func (s *Server) ClaimMove(ctx context.Context, r *agentv1.ClaimMoveRequest) (*agentv1.ClaimMoveResponse, error) {
 	c := callerOf(ctx)
@@ -31,6 +34,12 @@ func (s *Server) ClaimMove(ctx context.Context, r *agentv1.ClaimMoveRequest) (*a
 	if err != nil {
 		return nil, err
 	}
+	if s.AddNames != nil && slices.Contains(issuingMoves, r.Kind) { // first, so that each controller that knows the claim knows the names
+		if err := s.AddNames(ctx, c.Node); err != nil {
+			s.Logger.Warn("failed to add the reverse names of a node; it is renewed without them", "node", c.Node, "error", err)
+		}
+	}
+
 	claim, expires, err := s.Fleet.Claim(ctx, c.UID, r)
 	if fault.HasReason(err, "wave-busy") {
 		s.noteWaveBusy(c.Node, len(r.PlanHash) > 0)

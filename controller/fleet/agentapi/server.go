@@ -99,6 +99,8 @@ type Deps struct {
 	JMXLogins func(ctx context.Context, cluster string) ([]*agentv1.JMXLogin, error)
 	// MedusaFiles serves the Medusa of a node, given by its full name. It may be nil.
 	MedusaFiles func(ctx context.Context, node, actor string, r *agentv1.GetMedusaFilesRequest) (*agentv1.GetMedusaFilesResponse, error)
+	// AddNames may give a node, by its full name, more names for its next certificate. It may be nil.
+	AddNames func(ctx context.Context, node string) error
 	// Relays asks agents for connections to their CQL ports. If it is nil, none is asked.
 	Relays *relay.Relays
 	// Controller is this controller's name. TrustDomain is the SPIFFE trust domain of the system.

@@ -21,7 +21,7 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Long: "The command adds the names that `csm cluster readiness` reports as missing: names in the current certificates, addresses and host names\n" +
 			"from cassandra.yaml, and source addresses of internode links. The nodes report these names, so read the list before you confirm it.\n" +
-			"A node whose certificate from CSM lacks its address, or a name that Cassandra verifies, gets a new one now; no other file changes.\n" +
+			"A node whose certificate from CSM lacks its address, or a name that Cassandra or Java clients verify, gets a new one now; no other file changes.\n" +
 			"To choose the names of a node yourself, use `csm node set-names`.",
 		Example: "  csm cluster keep-names prod-eu --dry-run\n  csm cluster keep-names prod-eu --yes"}
 	return a.OnCluster(c, func(s *cli.Session, name string) error {
@@ -102,7 +102,8 @@ func movedNodes(s *cli.Session, cluster string, r api.Readiness) (moved []string
 			}
 		}
 
-		uncertified := lacksName || hasFinding(n, "address-not-certified")
+		lacksClientName := hasFinding(n, "client-name-not-certified") && !isRefused[n.Name]
+		uncertified := lacksName || lacksClientName || hasFinding(n, "address-not-certified")
 		waiting := slices.ContainsFunc(n.Conditions, func(c api.Condition) bool { return c.Type == "names-required" }) &&
 			slices.ContainsFunc(n.Stores, func(store api.Store) bool { return store.State == "absent" })
 		if n.State == "active" && n.Agent.Mode == "manage" && (uncertified || waiting) {
@@ -168,7 +169,7 @@ func KeepNames(node string, has api.Names, missing ...api.HostNames) KeptNames {
 
 // Addresses returns those on which a node's Cassandra listens, as its agent reports them.
 func Addresses(n api.Node) (out api.HostNames) {
-	for _, text := range []string{n.Instance.ListenAddress, n.Instance.BroadcastAddress, n.Instance.RpcAddress} {
+	for _, text := range []string{n.Instance.ListenAddress, n.Instance.BroadcastAddress, n.Instance.RpcAddress, n.Instance.BroadcastRpcAddress} {
 		if a, err := netip.ParseAddr(text); err == nil && !a.IsUnspecified() {
 			out.IPs = append(out.IPs, a.String())
 		}

@@ -61,7 +61,7 @@ func (j Judge) resolve(ctx context.Context, missing []Missing) {
 		}
 
 		lookups.Go(func() error {
-			if found, err := j.Lookup(ctx, m.Node.family(), m.Name); err == nil {
+			if found, err := j.Lookup(ctx, m.family(), m.Name); err == nil {
 				m.judge(found)
 			}
 			return nil
@@ -70,8 +70,15 @@ func (j Judge) resolve(ctx context.Context, missing []Missing) {
 	_ = lookups.Wait() // a failed lookup only leaves its name unconfirmed
 }
 
-func (n Node) family() string {
-	if address, err := netip.ParseAddr(n.Instance.GetBroadcastAddress()); err == nil && address.Is6() {
+func (m *Missing) family() string {
+	if m.IsForClients() && !m.Dialled {
+		return familyOf(m.clientAddress)
+	}
+	return familyOf(m.Node.Instance.GetBroadcastAddress())
+}
+
+func familyOf(text string) string {
+	if address, err := netip.ParseAddr(text); err == nil && address.Is6() {
 		return "ip6"
 	}
 	return "ip4"

@@ -1,7 +1,7 @@
-// Package hostnames finds the host names of cassandra.yaml that the nodes' certificates lack, and judges whose they are.
+// Package hostnames finds the host names that peers and drivers verify and that the nodes' certificates lack, and judges whose they are.
 //
 // Nodes report these names, and a node can report any. So a name counts as a node's own only if the controller's resolver
-// agrees, or if a person says so. A name that also leads to another host is refused. The package stores nothing.
+// agrees, or if a person says so. A name that also leads to another host is refused. The package has no table.
 package hostnames
 
 import (
@@ -31,23 +31,29 @@ func (n Node) Reported() *agentv1.HostNameFacts {
 type Missing struct {
 	Node Node
 	Name string
-	// Dialled is true if Cassandra verifies the name on internode links. Otherwise the node works without it.
+	// Dialled is true if Cassandra verifies the name on internode links. Otherwise the ring works without it.
 	Dialled bool
 	// Refusal says why the node must not get the name, or why it would not help.
 	Refusal string
 	// Confirmed is true if the controller resolves the name to this node alone.
 	Confirmed bool
 
+	// clientAddress is set if clients verify the name. They may use another family of addresses than the ring.
+	clientAddress string
 	// isUseless is true if the operator cannot overrule the refusal by setting the name.
 	isUseless bool
 	// remedy is set for the name of a Service of seeds.
 	remedy string
 }
 
+// IsForClients reports whether drivers verify the name.
+func (m Missing) IsForClients() bool { return m.clientAddress != "" }
+
 // A use holds the nodes that a name leads to, by their index.
 type use struct {
-	nodes   []int
-	dialled bool
+	nodes         []int
+	dialled       bool
+	clientAddress string
 	// isSeedService is true if each pod needs the name, because any can become a seed.
 	isSeedService bool
 }
@@ -76,6 +82,9 @@ func Find(nodes []Node) (out []Missing) {
 			m := Missing{Node: nodes[i], Name: name, Dialled: u.dialled, Refusal: whyUnverifiable(name)}
 			if m.Refusal == "" && slices.Contains(nodes[i].Names.DNS, name) {
 				continue
+			}
+			if name != "localhost" && slices.Contains(nodes[i].clientAddresses(), u.clientAddress) && !nodes[i].isPod() {
+				m.clientAddress = u.clientAddress
 			}
 
 			switch holder := holders[name]; {
@@ -138,6 +147,9 @@ func findUses(nodes []Node) map[string]use {
 				if isNode && !slices.Contains(u.nodes, owner) {
 					u.nodes = append(u.nodes, owner)
 				}
+				if slices.Contains(n.clientAddresses(), address) {
+					u.clientAddress = address
+				}
 				uses[h.Name] = u
 			}
 		}
@@ -151,6 +163,11 @@ func (n Node) addresses() []string {
 	return []string{i.GetListenAddress(), i.GetBroadcastAddress(), i.GetRpcAddress(), i.GetBroadcastRpcAddress()}
 }
 
+// clientAddresses returns the one that drivers learn from the ring, and the one that they may have as a contact point.
+func (n Node) clientAddresses() []string {
+	return slices.Compact([]string{n.Instance.GetBroadcastRpcAddress(), n.Instance.GetRpcAddress()})
+}
+
 // whyUnverifiable also refuses an underscore, because Java's HostnameChecker does.
 func whyUnverifiable(name string) string {
 	if _, err := (nodenames.Names{DNS: []string{name}}).Normalise(); err != nil || strings.Contains(name, "_") {
@@ -161,14 +178,18 @@ func whyUnverifiable(name string) string {
 
 // Remedy says what to do about a refused name.
 func (m Missing) Remedy() string {
-	const useAddress = "write an address in its place into cassandra.yaml, and restart Cassandra"
 	if m.remedy != "" {
 		return m.remedy
 	}
-	if m.isUseless {
-		return useAddress
+
+	avoid := "write an address in its place into cassandra.yaml, and restart Cassandra"
+	if m.IsForClients() && !m.Dialled {
+		avoid = "give " + m.clientAddress + " another name in DNS, or none"
 	}
-	return useAddress + "; or, if " + resource.Last(m.Node.Name) + " is to have it, run `" + m.Node.Command(nodenames.Names{DNS: []string{m.Name}}) + "`"
+	if m.isUseless {
+		return avoid
+	}
+	return avoid + "; or, if " + resource.Last(m.Node.Name) + " is to have it, run `" + m.Node.Command(nodenames.Names{DNS: []string{m.Name}}) + "`"
 }
 
 // Command returns the command that adds names to those of the node.

@@ -106,3 +106,23 @@ func TestEachPodNeedsTheNameOfASeedService(t *testing.T) {
 		}
 	}
 }
+
+func TestAClientsNameIsLookedUpInTheFamilyOfItsAddress(t *testing.T) {
+	nodes := twoNodes("cql", "10.9.0.1")
+	nodes[0].Reported().Names[0].Dialled = false
+	nodes[0].Instance.BroadcastAddress, nodes[0].Names.IPs = "fd00::1", []string{"fd00::1", "10.9.0.1"}
+	onlyIPv4 := func(ctx context.Context, family, name string) ([]netip.Addr, error) {
+		if family != "ip4" {
+			return nil, errors.New("no such host")
+		}
+		return lookup(ctx, family, name)
+	}
+
+	missing := hostnames.Find(nodes)
+	if err := (hostnames.Judge{Lookup: onlyIPv4}).Confirm(t.Context(), missing); err != nil {
+		t.Fatal(err)
+	}
+	if len(missing) != 1 || !missing[0].IsForClients() || !missing[0].Confirmed {
+		t.Errorf("got %+v, want one confirmed name for clients", missing)
+	}
+}

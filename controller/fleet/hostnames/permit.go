@@ -25,19 +25,12 @@ type Rules struct {
 
 // whyForbidden says why the node would get no more certificates once it has the name, or returns "".
 func (r *Rules) whyForbidden(ctx context.Context, m Missing) (string, error) {
-	node, err := r.Fleet.GetNode(ctx, m.Node.Name)
+	without, err := r.renewalOf(ctx, m.Node.Name)
 	if err != nil {
-		return "", fmt.Errorf("read %s: %w", m.Node.Name, err)
+		return "", err
 	}
-	cluster, err := r.Fleet.GetCluster(ctx, resource.Parent(node.Name))
-	if err != nil {
-		return "", fmt.Errorf("read the cluster of %s: %w", node.Name, err)
-	}
-
-	without := rehearsal.Renewal{Node: node.Name, UID: node.UID, Incarnation: node.Incarnation, Authority: cluster.Authority,
-		Region: cluster.Region, Store: "node", Names: node.Names}
 	with := without
-	with.Names.DNS = append(slices.Clone(node.Names.DNS), m.Name)
+	with.Names.DNS = append(slices.Clone(without.Names.DNS), m.Name)
 
 	refusal := r.rehearse(ctx, with)
 	isCause := refusal != nil && r.rehearse(ctx, without) == nil // other checks report a node that cannot renew at all
@@ -45,6 +38,20 @@ func (r *Rules) whyForbidden(ctx context.Context, m Missing) (string, error) {
 		return "", nil
 	}
 	return "CSM may not certify " + m.Name + ": " + fault.From(refusal).Message, nil
+}
+
+func (r *Rules) renewalOf(ctx context.Context, name string) (none rehearsal.Renewal, _ error) {
+	node, err := r.Fleet.GetNode(ctx, name)
+	if err != nil {
+		return none, fmt.Errorf("read %s: %w", name, err)
+	}
+	cluster, err := r.Fleet.GetCluster(ctx, resource.Parent(name))
+	if err != nil {
+		return none, fmt.Errorf("read the cluster of %s: %w", name, err)
+	}
+
+	return rehearsal.Renewal{Node: node.Name, UID: node.UID, Incarnation: node.Incarnation, Authority: cluster.Authority,
+		Region: cluster.Region, Store: "node", Names: node.Names}, nil
 }
 
 func (r *Rules) rehearse(ctx context.Context, renewal rehearsal.Renewal) error {

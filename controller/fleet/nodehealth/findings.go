@@ -69,6 +69,7 @@ var (
 	_ = defineFinding("bind-mount", "A store is mounted as a single file, which cannot be replaced.")
 	_ = defineFinding("broken-link", "A store is a symbolic link that leads nowhere.")
 	_ = defineFinding("client-auth-spelling", "require_client_auth has a value that Cassandra does not accept.")
+	_ = defineFinding("client-name-not-certified", "Java clients verify a reverse name that the node's certificate lacks.")
 	_ = defineFinding("cql-plaintext", "CQL is not encrypted.")
 	_ = defineFinding("default-location", "A keystore at Cassandra's default path would change what the node accepts.")
 	_ = defineFinding("empty-option", "An option in cassandra.yaml has no value.")

@@ -10,14 +10,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// addHostNames reports the names that Cassandra dials, and that `csm cluster keep-names` may add. A ring that uses TLS without
-// verifying endpoints needs none, and its CA may not allow them. nodes are in the order of the report.
+// addHostNames reports the names that Cassandra or drivers verify, and that `csm cluster keep-names` may add. A ring that uses
+// TLS without verifying endpoints needs only the latter, and its CA may not allow the others. nodes are in the order of the report.
 func (s Sources) addHostNames(ctx context.Context, nodes []readiness.Node, report *readiness.Report) error {
 	verifies := slices.ContainsFunc(nodes, func(n readiness.Node) bool { return n.Instance.GetInternode().GetEndpointVerification() })
 	usesTLS := slices.ContainsFunc(nodes, func(n readiness.Node) bool { return n.Instance.GetInternode().GetEnabled() })
-	if usesTLS && !verifies {
-		return nil
-	}
 
 	hosts, reports := make([]hostnames.Node, len(nodes)), map[string]*readiness.NodeReport{}
 	for i, n := range nodes {
@@ -29,7 +26,9 @@ func (s Sources) addHostNames(ctx context.Context, nodes []readiness.Node, repor
 				Message: "its agent is too old to report the host names that Cassandra verifies", Remedy: "upgrade the agent"})
 		}
 	}
-	missing := slices.DeleteFunc(hostnames.Find(hosts), func(m hostnames.Missing) bool { return !m.Dialled })
+	missing := slices.DeleteFunc(hostnames.Find(hosts), func(m hostnames.Missing) bool {
+		return !m.IsForClients() && (!m.Dialled || usesTLS && !verifies)
+	})
 	if err := s.HostNames.Confirm(ctx, missing); err != nil {
 		return err
 	}
@@ -50,7 +49,7 @@ func noteHostName(n *readiness.NodeReport, m hostnames.Missing) {
 
 	if m.Refusal != "" {
 		n.Findings = append(n.Findings, readiness.Concern{Severity: readiness.Info, Code: "host-name-refused", Remedy: m.Remedy(),
-			Message: "CSM does not add a host name that Cassandra dials: " + m.Refusal})
+			Message: "CSM does not add a host name that " + verifier(m) + ": " + m.Refusal})
 	} else {
 		names.DNS = slices.Sorted(slices.Values(append(names.DNS, m.Name)))
 		n.Findings = append(n.Findings, missingName(m))
@@ -62,9 +61,16 @@ func noteHostName(n *readiness.NodeReport, m hostnames.Missing) {
 	}
 }
 
+func verifier(m hostnames.Missing) string {
+	if m.Dialled {
+		return "Cassandra compares if it verifies endpoints"
+	}
+	return "Java clients verify"
+}
+
 func missingName(m hostnames.Missing) readiness.Concern {
 	c := readiness.Concern{Severity: readiness.Info, Code: "host-name-missing",
-		Message: "the next certificate would lack " + m.Name + ", which Cassandra compares if it verifies endpoints",
+		Message: "the next certificate would lack " + m.Name + ", which " + verifier(m),
 		Remedy:  "add it with `csm cluster keep-names " + resource.Segment(m.Node.Name, "clusters") + "`"}
 	if !m.Confirmed {
 		c.Code = "host-name-unconfirmed"
