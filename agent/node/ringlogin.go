@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // ringLoginFor limits one request, during which the controller may have to dial the ring.
@@ -78,8 +79,13 @@ func (l *ringLogin) openByCertificate(ctx context.Context, inst *cassandra.Insta
 }
 
 func noLogin(inst *cassandra.Instance) error {
+	const ownLogin = "add cql: {username: ..., password: file:/etc/csm/cql.password} to the instance in agent.yaml"
+
+	if tlschange.KeepsLogins(inst.Authenticator, inst.Process.Version) {
+		return fault.New(fault.Refused, "cql-no-login", "Cassandra requires a login (%.100s), and agent.yaml has none", inst.Authenticator).
+			Do(ownLogin)
+	}
 	return fault.New(fault.Refused, "cql-no-login",
 		"Cassandra requires a login (%.100s), and the agent has none from `csm db connect` or agent.yaml", inst.Authenticator).
-		Do("run `csm cluster secure`; or, if the node has TLS, `csm db connect`; " +
-			"or add cql: {username: ..., password: file:/etc/csm/cql.password} to the instance in agent.yaml")
+		Do("run `csm cluster secure`; or, if the node has TLS, `csm db connect`; or " + ownLogin)
 }

@@ -81,3 +81,14 @@ func TestAnUnsetOptionalIsAWeaknessOnlyWhereCassandraFallsBack(t *testing.T) {
 		}
 	}
 }
+
+func TestTheDefaultPasswordGetsARemedyThatTheAuthenticatorAllows(t *testing.T) {
+	for authenticator, want := range map[string]string{tlschange.Passwords: "csm cluster secure", "corp.LDAPAuthenticator": ""} {
+		node := safety.OfNode(&agentv1.InstanceFacts{Authenticator: authenticator}, now)
+
+		_, worst := safety.Cluster{Nodes: []safety.Node{node}, Failed: []string{safety.DefaultPassword}}.Judge()
+		if worst.Examine.Command != want {
+			t.Errorf("%s: got the command %q, want %q", authenticator, worst.Examine.Command, want)
+		}
+	}
+}

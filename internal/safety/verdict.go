@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // The levels of a verdict, worst first. None says "safe", because no view sees everything.
@@ -65,7 +66,9 @@ type Node struct {
 	ServesNoCertificate bool
 
 	letsAnyoneIn bool
-	ports        portList
+	// keepsLogins is true if `csm cluster secure` cannot write the roles.
+	keepsLogins bool
+	ports       portList
 	// accepted has the numbers of the ports that Accepting has left out.
 	accepted []uint32
 	// results has the order of Rules.
@@ -83,6 +86,7 @@ func OfNode(i *agentv1.InstanceFacts, now time.Time) Node {
 	internode := OfPort(ports[probe.Internode].address, ports[probe.Internode].Result)
 
 	n := Node{Observed: isObserved(i), letsAnyoneIn: f.LetsAnyoneIn(), ports: portsOf(i)}
+	n.keepsLogins = tlschange.KeepsLogins(i.GetAuthenticator(), i.GetCassandraVersion())
 	n.ServesNoCertificate = cql["tls"] == false && internode["tls"] == false
 	for _, r := range Rules {
 		if r.Subject == endpoint {
@@ -145,7 +149,7 @@ func (c Cluster) Judge() (Verdict, *Rule) {
 
 	worst := c.Other
 	if len(failed) > 0 {
-		worst = failed[0]
+		worst = c.withUsableRemedy(failed[0])
 	}
 	if worst != nil {
 		e.Severity, e.Problem = worst.Severity, worst.Problem
@@ -158,6 +162,17 @@ func (c Cluster) Judge() (Verdict, *Rule) {
 		v.Failed = append(v.Failed, r.ID)
 	}
 	return v, worst
+}
+
+// withUsableRemedy drops the command of a rule whose stage the plan would refuse. Its Fix remains.
+func (c Cluster) withUsableRemedy(r *Rule) *Rule {
+	if r.ID != DefaultPassword || !slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.keepsLogins }) {
+		return r
+	}
+
+	byHand := *r
+	byHand.Examine.Command = ""
+	return &byHand
 }
 
 func (c Cluster) describeAccepted() string {

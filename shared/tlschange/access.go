@@ -48,6 +48,15 @@ func (a Access) Known() bool { return a.Authorizer != "" }
 // HasLogins reports whether clients must log in.
 func (s Settings) HasLogins() bool { return s.Authenticator != NoLogins && s.Authenticator != "" }
 
+// KeepsLogins reports whether a node asks for logins that CSM cannot write: a plug-in may keep them elsewhere, and Cassandra 4.0
+// takes no hashed password. authenticator lacks Cassandra's package.
+func KeepsLogins(authenticator, version string) bool {
+	if authenticator == Passwords {
+		return strings.HasPrefix(version, "4.0.")
+	}
+	return authenticator != "" && authenticator != NoLogins && !strings.HasPrefix(authenticator, "MutualTls")
+}
+
 // Opens reports whether a change turns off logins, permissions or the audit log.
 func Opens(from, to Settings) bool {
 	a, b := from.Access, to.Access

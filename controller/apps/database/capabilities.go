@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // How clients log in to a ring.
@@ -55,17 +57,25 @@ func (s *Service) Capabilities(ctx context.Context, cluster string) (Capabilitie
 	return c.after(next), err
 }
 
-// presentCapabilities needs no connection for a ring without logins.
+// presentCapabilities needs no connection for a ring without logins, or for one whose logins CSM cannot write.
 func (s *Service) presentCapabilities(ctx context.Context, cluster string) (Capabilities, error) {
-	if instances, err := s.instances(ctx, cluster); err == nil && allowsAll(instances) {
+	instances, err := s.instances(ctx, cluster)
+	if err == nil && allowsAll(instances) {
 		return judge([]nodeSettings{{Node: contactPoint(instances[0]), Settings: ringdb.Settings{Authenticator: allowAllAuthenticator}}})
 	}
+
 	r, err := s.open(ctx, cluster)
+	if at := slices.IndexFunc(instances, keepsLogins); at >= 0 && fault.HasReason(err, NotConnected) {
+		why := fmt.Sprintf("CSM writes no roles for %.100s on Cassandra %.30s", instances[at].Authenticator, instances[at].CassandraVersion)
+		return Capabilities{Login: LoginNone, CannotEnd: why, Warnings: []string{"the bundle has no login, so the application keeps its own"}}, nil
+	}
 	if err != nil {
 		return Capabilities{}, err
 	}
 	return r.capabilities(ctx, nil)
 }
+
+func keepsLogins(i instance) bool { return tlschange.KeepsLogins(i.Authenticator, i.CassandraVersion) }
 
 // capabilities also runs visit, if it is not nil, on each node that answers.
 func (r *ring) capabilities(ctx context.Context, visit func(*ringdb.Conn) error) (Capabilities, error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -102,6 +104,7 @@ func (s *Service) SetUpIn(ctx context.Context, conn *ringdb.Conn, cluster string
 	if err != nil && !fault.HasReason(err, NotConnected) {
 		return nil, err
 	}
+	isFirst := err != nil
 	c.Cluster, c.Role, c.Authority = cluster, cmp.Or(request.Role, c.Role, DefaultRole), cmp.Or(request.Authority, c.Authority)
 	instances, err := s.instances(ctx, cluster)
 	if err != nil {
@@ -134,8 +137,12 @@ func (s *Service) SetUpIn(ctx context.Context, conn *ringdb.Conn, cluster string
 	}
 	present, exists := actual.Roles[c.Role]
 	setup.PasswordHash, setup.ReplacePassword = c.passwordHash, exists && present.PasswordHash != c.passwordHash
-	for _, statement := range setup.Missing(actual) {
-		if err := conn.Exec(ctx, statement); err != nil {
+	for i, statement := range setup.Missing(actual) {
+		err := conn.Exec(ctx, statement)
+		if isFirst && i == 0 && ringdb.Refused(err) { // the ring has no role with the stored password
+			return nil, s.forgetRefused(ctx, cluster, instances, actor, err)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -149,6 +156,17 @@ func (s *Service) SetUpIn(ctx context.Context, conn *ringdb.Conn, cluster string
 	event.Actor = actor
 	s.Events.Record(ctx, event)
 	return setup.Keyspaces, s.surveyUntilReady(ctx, cluster)
+}
+
+// forgetRefused removes a connection that could never log in, and returns the refusal.
+func (s *Service) forgetRefused(ctx context.Context, cluster string, instances []instance, actor string, refusal error) error {
+	if err := s.propose(ctx, cluster, actor, &clusterv1.DisconnectDatabase{Cluster: cluster}); err != nil {
+		return fmt.Errorf("remove the connection after %q: %w", refusal, err)
+	}
+	if slices.ContainsFunc(instances, keepsLogins) {
+		return fault.From(refusal).Do("CSM cannot manage the roles of this cluster; `csm bundle create --allow-unrevocable` makes a file without a login")
+	}
+	return refusal
 }
 
 // surveyUntilReady outlasts the nodes' default caches, which may still refuse the new login.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -21,6 +22,13 @@ func (d *draft) whyNoAccessStage() string {
 		return "it needs PasswordAuthenticator"
 	}
 	return ""
+}
+
+// keepsLogins reports whether the ring has logins that CSM cannot write.
+func (d *draft) keepsLogins() bool {
+	return d.roles == nil && slices.ContainsFunc(d.reported, func(n hostnames.Node) bool {
+		return tlschange.KeepsLogins(n.Instance.Authenticator, n.Instance.CassandraVersion)
+	})
 }
 
 // lacksOwnSuperuser relies on the run's other stages if CSM cannot read the roles: a ring that needs none of those is only unreachable.

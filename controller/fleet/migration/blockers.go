@@ -145,7 +145,10 @@ func (d *draft) laterBlockers() (out []Reason) {
 	for _, node := range d.unseen { // their settings may have changed since the backup
 		out = append(out, nodeBlocker(node, "agent", "its agent has not connected since the restore", "wait for it, or restart csm-agent on the node"))
 	}
-	if len(out) > 0 || d.isLive() || slices.Contains(d.Spec.Skip, StageCertificates) {
+	if len(out) > 0 || d.isLive() {
+		return out
+	}
+	if out = d.newerProtocolOnly(); len(out) > 0 || slices.Contains(d.Spec.Skip, StageCertificates) {
 		return out
 	}
 
@@ -168,6 +171,17 @@ func (d *draft) laterBlockers() (out []Reason) {
 		}
 	}
 	return slices.Concat(out, d.missingHostNames(), keyConflicts(d.reported))
+}
+
+// newerProtocolOnly blocks securing, in which agents and controllers query the ring with version 4 of the protocol.
+func (d *draft) newerProtocolOnly() (out []Reason) {
+	for _, n := range d.reported {
+		if d.Spec.Goal == Secure && len(findings(n, "cql-newer-only")) > 0 {
+			out = append(out, nodeBlocker(n.Name, "node-problem", "it refuses version 4 of the CQL protocol, which CSM speaks",
+				"set native_transport_allow_older_protocols: true in cassandra.yaml, and restart Cassandra"))
+		}
+	}
+	return out
 }
 
 // sharedStore refuses a run that gives both ports one keystore, if another CA must sign for the CQL port.

@@ -29,6 +29,8 @@ type SecurePlan struct {
 	HasSuperuser bool     `json:"hasSuperuser,omitempty" doc:"CSM has its own superuser on the ring, so the run needs no password"`
 	Applications []string `json:"applications,omitempty" example:"medusa" doc:"tools that CSM has found; give each a login and a bundle"`
 
+	KeepsLogins bool `json:"keepsLogins,omitempty" doc:"CSM cannot write roles on this ring, so a bundle has no login"`
+
 	AgentApplications []string `json:"agentApplications,omitempty" example:"medusa" doc:"tools that get their files from the agents; give each a login"`
 
 	CanSkip []string `json:"canSkip,omitempty" doc:"the stages that skip takes"`
@@ -152,7 +154,7 @@ func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
 	v.brief = len(d.briefClients())
 	v.Applications, v.AgentApplications = d.foundApplications()
 	v.CanSkip, v.CanAdd = stageNames(func(*stage) bool { return true }), stageNames((*stage).canBeAdded)
-	v.Keyspaces = d.picture.Names
+	v.Keyspaces, v.KeepsLogins = d.picture.Names, d.keepsLogins()
 	if d.roles != nil {
 		v.Roles, v.HasSuperuser = d.roles.Names, d.roles.HasOwnSuperuser
 		v.Keyspaces = append(slices.Clone(d.roles.Keyspaces), topology.AuthKeyspace)

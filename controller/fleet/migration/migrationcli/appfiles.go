@@ -39,6 +39,8 @@ type appFiles struct {
 	newRoles []string
 	// forMedusa is false unless the operator or the plan asks for Medusa's zip. An unused one would hold each rotation.
 	forMedusa bool
+	// lackLogins is true if the files come without a role. keepsLogins is true if that is because CSM cannot write the ring's logins.
+	lackLogins, keepsLogins bool
 }
 
 func (f *appFiles) addFlags(c *cobra.Command) {
@@ -66,7 +68,7 @@ func (f *appFiles) areDue(m api.Migration) bool {
 	if m.State != "running" || m.Back {
 		return false
 	}
-	if !m.Secure.RolesWritten || stateOf(m.Secure.Stages, "certificates") != "done" {
+	if !m.Secure.RolesWritten && !f.lackLogins || stateOf(m.Secure.Stages, "certificates") != "done" {
 		return false
 	}
 
@@ -98,7 +100,7 @@ func (x *securing) warnOfFiles(out *lines, stages []api.SecureStage) {
 		taken = append(taken, id)
 	}
 
-	if len(x.files.jmxApps) > 0 && stateOf(stages, tlschange.JMXLogin) == "" {
+	if len(x.files.jmxApps) > 0 && !x.files.lackLogins && stateOf(stages, tlschange.JMXLogin) == "" {
 		out.add("  - the login of --jmx-app works only once JMX has CSM's login; add `--add jmx-login`")
 	}
 }
@@ -127,8 +129,16 @@ func (x *securing) addApplications(plan *api.SecurePlan) error {
 		return nil
 	}
 
+	if x.files.lackLogins {
+		if x.files.pending = slices.Clone(x.apps); plan.SecuredBy != "" { // otherwise the run says when they are due
+			x.giveFiles(plan.Stages)
+			x.files.pending = nil
+		}
+		return nil
+	}
+
 	known := plan.Roles
-	if len(known) == 0 && plan.SecuredBy == "" { // the operator has left out all stages on roles
+	if len(known) == 0 && plan.SecuredBy == "" { // unmetFlags has said so
 		return nil
 	}
 	if len(known) == 0 { // the controllers cannot read the roles now
@@ -276,7 +286,7 @@ func (x *securing) giveFile(role string, stages []api.SecureStage) error {
 	if err := resource.CheckID("bundle", x.bundleID(role)); err != nil {
 		return err
 	}
-	if stateOf(stages, "logins") == "skipped" && x.isSpare(role) { // without a login, CSM could not tell whether it is in use
+	if x.isLeftWithoutFile(role, stages) {
 		x.Say("%s gets no file, because the cluster has no logins; `csm bundle create` makes one", role)
 		return nil
 	}
@@ -298,8 +308,8 @@ func (x *securing) giveFile(role string, stages []api.SecureStage) error {
 	wantsJMX := slices.Contains(toolsOfJMX, role) && hasJMXLogin
 	body := api.NewBundleBody{ID: x.bundleID(role), Application: tlschange.ApplicationID(role), Cluster: x.cluster, Roles: []string{role},
 		Jmx: wantsJMX || slices.Contains(x.files.jmxApps, role), AllowUnrevocable: stateOf(stages, "permissions") == "skipped"}
-	if stateOf(stages, "logins") == "skipped" {
-		body.Jmx = false
+	if stateOf(stages, "logins") == "skipped" || x.files.lackLogins {
+		body.Jmx, body.AllowUnrevocable = false, true
 	}
 	body.Spare = x.isSpare(role)
 	if err := x.files.create(x.Session, body, x.fileOf(role)); err != nil {

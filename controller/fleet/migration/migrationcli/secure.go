@@ -54,6 +54,8 @@ type securing struct {
 	hasSentLate bool
 	// hadSuperuser is true if CSM had its own superuser before the run.
 	hadSuperuser bool
+	// isUnconnected is true if CSM has no login to the ring at the end, so that `csm db` does not work.
+	isUnconnected bool
 }
 
 // Secure is the verb secure of the noun cluster.
@@ -194,6 +196,8 @@ func (x *securing) conclude() error {
 	if err != nil {
 		x.Say("warning: cannot read the findings that remain: %s", ui.OneLine(err.Error()))
 	}
+	_, _, err = cli.Get(x.Session, op.GetDatabase(x.cluster))
+	x.isUnconnected = fault.HasReason(err, "database-not-connected")
 	return x.Print(ui.View{Prose: true, Text: x.resultText(proved, nodes)})
 }
 
@@ -247,6 +251,10 @@ func (x *securing) resumeOrStart() (err error) {
 		return err
 	}
 	x.warnOfKeptStages(p.Secure.Stages)
+	x.files.notePlan(p.Secure)
+	if x.Machine() || p.Secure.SecuredBy != "" && !x.DryRun {
+		x.warnOfFlags(p.Secure)
+	}
 	if p.Secure.SecuredBy != "" && !x.DryRun {
 		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err != nil {
 			return err
@@ -360,7 +368,7 @@ func (x *securing) resume() error {
 	if x.DryRun {
 		return show(x.Session, x.m, x.raw, "")
 	}
-	if err := x.confirmKept(); err != nil {
+	if err := cmp.Or(x.resumeWithoutRoles(), x.confirmKept()); err != nil {
 		return err
 	}
 	return x.generate(x.Session, x.m.Secure.Stages, x.m.Secure.Roles, x.m.Secure.RolesWritten)

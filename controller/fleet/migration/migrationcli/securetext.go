@@ -120,6 +120,9 @@ func (x *securing) decisions(p api.MigrationPlan) *lines {
 		out.add("  - %q keeps its present password, which any client could set", role)
 	}
 	x.warnOfFiles(&out, p.Secure.Stages)
+	for _, text := range x.unmetFlags(p.Secure) {
+		out.add("  - %s", text)
+	}
 
 	for _, w := range p.Secure.Warnings {
 		if p.Impact == nil || !slices.Contains(p.Outages, w) {
@@ -150,11 +153,7 @@ func (x *securing) details(p api.MigrationPlan) *lines {
 	if len(created) > 0 {
 		out.add("New roles: %s. Their passwords go into %s.", strings.Join(created, ", "), x.file)
 	}
-	getsFile := func(role string) bool { return role != medusa || x.files.forMedusa }
-	if slices.ContainsFunc(x.apps, getsFile) && (writesRoles(p.Secure.Stages) || len(p.Secure.Roles) > 0) {
-		out.add("Each application gets one file with its CA, certificate and login, %s.",
-			filepath.Join(filepath.Dir(x.file), resource.Last(x.cluster)+"-APP.zip"))
-	}
+	x.addFiles(&out, p.Secure)
 	if x.m.Secure != nil && slices.ContainsFunc(x.m.Secure.Roles, func(role string) bool {
 		return slices.Contains(created, role) || slices.Contains(created, role+" (superuser)")
 	}) {
@@ -168,6 +167,22 @@ func (x *securing) details(p api.MigrationPlan) *lines {
 		out.add("note: %s", note)
 	}
 	return &out
+}
+
+func (x *securing) addFiles(out *lines, plan *api.SecurePlan) {
+	getsFile := func(role string) bool {
+		return (role != medusa || x.files.forMedusa) && !x.isLeftWithoutFile(role, plan.Stages)
+	}
+	if !slices.ContainsFunc(x.apps, getsFile) {
+		return
+	}
+
+	file := filepath.Join(filepath.Dir(x.file), resource.Last(x.cluster)+"-APP.zip")
+	if x.files.lackLogins {
+		out.add("Each application gets one file with its CA and certificate, %s. It gets no role, and logs in as it does now.", file)
+	} else if writesRoles(plan.Stages) || len(plan.Roles) > 0 {
+		out.add("Each application gets one file with its CA, certificate and login, %s.", file)
+	}
 }
 
 func (x *securing) addPasses(out *lines, passes []api.PlannedPass) {
@@ -335,7 +350,10 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 	if len(proved) > 0 {
 		out.add("CSM keeps trying these, and alerts your channels if one is lost. For Ansible or Puppet: csm protection export %s --out-dir vars", id)
 	}
-	if stateOf(result.Stages, "permissions") == "done" {
+	if x.files.keepsLogins {
+		out.add("Next, give an application its certificate: %s --app NAME", shell.Join(x.withFlags([]string{"csm", "cluster", "secure", id}, "context", "tenant", "skip")...))
+	}
+	if stateOf(result.Stages, "permissions") == "done" && !x.isUnconnected {
 		out.add("To narrow each application to the rights that it uses: csm db observe -c %s --for 7d", id)
 		out.add("Next, connect an application: csm db grant -c %s --app NAME --keyspace KEYSPACE", id)
 	}
