@@ -92,7 +92,7 @@ func (s *story) checkTools(h *hosts.Host) error {
 // served makes a handshake with the CQL port, as the application.
 func (s *story) served(h *hosts.Host) (tls.ConnectionState, error) {
 	config := s.tls.Clone()
-	config.ServerName = h.Address().String()
+	config.ServerName = h.ClientAddress().String()
 
 	connection, err := (&tls.Dialer{Config: config}).DialContext(s.ctx, "tcp", h.CQL())
 	if err != nil {
@@ -122,6 +122,10 @@ func (s *story) checkNodes() error {
 		if err != nil {
 			return err
 		}
+		if err := state.PeerCertificates[0].VerifyHostname(h.ReverseName()); err != nil {
+			return fmt.Errorf("the name that Java clients verify at %s: %w", h.Name(), err)
+		}
+
 		want := fmt.Sprintf("%x", fingerprint(state.PeerCertificates[0]))
 		if !slices.ContainsFunc(node.Stores, func(store api.Store) bool { return store.ProvenSHA256 == want }) {
 			return fmt.Errorf("stores of %s: got %+v, want one that has proved %s", h.Name(), node.Stores, want)

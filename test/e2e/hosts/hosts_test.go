@@ -54,6 +54,10 @@ func TestTwoNodesOf40WithBlankAddresses(t *testing.T) {
 	})
 }
 
+func TestTwoDualStackNodesThatPreferIPv6AndServeClientsOnIPv4(t *testing.T) {
+	tell(t, hosts.BothFamilies, expected{})
+}
+
 func TestTwoIPv6NodesOf60WithOtherPortsAndAPasswordPolicy(t *testing.T) {
 	tell(t, hosts.Newest, expected{})
 }

@@ -295,7 +295,8 @@ func (s *story) readPasswords() {
 
 func (s *story) addNode() {
 	h := s.cluster.Add("dc1")
-	flags := map[hosts.Addressing]string{hosts.Named: "--dns " + h.FullName(), hosts.Blank: "--dns " + h.Name()}[h.Addressing]
+	flags := map[hosts.Addressing]string{hosts.Named: "--dns " + h.FullName(), hosts.DualStack: "--dns " + h.FullName(),
+		hosts.Blank: "--dns " + h.Name()}[h.Addressing]
 
 	s.awaitText(s.join(h, flags), "next: start Cassandra")
 	s.must(h.Start(s.ctx))

@@ -162,6 +162,6 @@ func (s *story) as(role string) *gocql.ClusterConfig {
 
 // at limits a client to one host.
 func at(h *hosts.Host, c *gocql.ClusterConfig) *gocql.ClusterConfig {
-	c.Hosts, c.HostFilter = []string{h.CQL()}, gocql.WhiteListHostFilter(h.Address().String())
+	c.Hosts, c.HostFilter = []string{h.CQL()}, gocql.WhiteListHostFilter(h.ClientAddress().String())
 	return c
 }

@@ -104,10 +104,10 @@ func (c *Cluster) create(number, addressNumber int, datacenter string) *Host {
 // Name is the host's short name.
 func (h *Host) Name() string { return fmt.Sprintf("db%d", h.Number) }
 
-// FullName resolves to the host if its Addressing is Named or Blank.
+// FullName resolves to the host if its Addressing is Named, Blank or DualStack.
 func (h *Host) FullName() string { return fullName(h.Number) }
 
-// Addresses returns all addresses of the host. Peers and clients use the last one.
+// Addresses returns all addresses of the host. Peers use the last one.
 func (h *Host) Addresses() (all []netip.Addr) {
 	for _, n := range h.networks(h.addressNumber) {
 		all = append(all, n.Addr())
@@ -115,14 +115,32 @@ func (h *Host) Addresses() (all []netip.Addr) {
 	return all
 }
 
-// Address is the one that peers and clients use.
+// Address is the one that peers use.
 func (h *Host) Address() netip.Addr {
 	all := h.Addresses()
 	return all[len(all)-1]
 }
 
+// ClientAddress is the one that clients use.
+func (h *Host) ClientAddress() netip.Addr {
+	if h.Addressing == DualStack {
+		return h.Addresses()[0]
+	}
+	return h.Address()
+}
+
+// ReverseName is what ClientAddress resolves back to.
+func (h *Host) ReverseName() string {
+	if h.Addressing == Named || h.Addressing == Blank {
+		return h.FullName()
+	}
+	return cloudName(h.ClientAddress())
+}
+
 // CQL is the address of the CQL port.
-func (h *Host) CQL() string { return netip.AddrPortFrom(h.Address(), uint16(h.Ports.CQL)).String() }
+func (h *Host) CQL() string {
+	return netip.AddrPortFrom(h.ClientAddress(), uint16(h.Ports.CQL)).String()
+}
 
 // Log is the path of Cassandra's log, outside the machine.
 func (h *Host) Log() string { return filepath.Join(h.Dir, h.Logs, "system.log") }
@@ -156,6 +174,9 @@ func (h *Host) Start(ctx context.Context, flags ...string) error {
 func (h *Host) Nodetool(ctx context.Context, args string) (string, error) {
 	if h.RemoteJMX {
 		args = "-u " + JMXUser + " -pwf " + h.JMXPasswordFile() + " " + args
+	}
+	if h.Addressing == DualStack {
+		args = "-h ::1 " + args
 	}
 	return h.Run(ctx, h.Tools+"/nodetool "+args)
 }

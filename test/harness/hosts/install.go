@@ -109,10 +109,10 @@ func (c *Cluster) templateData(h *Host) (templateData, error) {
 		data.Topology += fmt.Sprintf("%s=%s:%s\n", peer.Address(), datacenter, c.RackOf(i+1))
 	}
 
-	if c.Addressing == Named || c.Addressing == Blank {
+	if c.usesNames() {
 		data.Seed = first.FullName()
 	}
-	if c.Addressing == Named {
+	if c.Addressing == Named || c.Addressing == DualStack {
 		data.Listen = h.FullName()
 	}
 	return data, nil

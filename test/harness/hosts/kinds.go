@@ -61,6 +61,8 @@ const (
 	Numeric Addressing = "numeric"
 	// IPv6 uses one IPv6 address. The host has no other.
 	IPv6 Addressing = "ipv6"
+	// DualStack uses a name with both kinds of address, and a JVM that prefers IPv6. Clients use the IPv4 address.
+	DualStack Addressing = "dual-stack"
 	// Named uses the host's full name.
 	Named Addressing = "named"
 	// Blank leaves the addresses out, so that Cassandra resolves the host's name.
@@ -130,6 +132,12 @@ write_consistency_levels_disallowed: [ALL, ANY, EACH_QUORUM]`,
 		Datacenters: []string{"dc1", "dc1"},
 		Addressing:  Numeric,
 		Versioned:   true,
+	}
+
+	BothFamilies = Kind{
+		Release:     ring.Release{Version: ring.Version},
+		Datacenters: []string{"dc1", "dc1"},
+		Addressing:  DualStack,
 	}
 
 	Newest = Kind{

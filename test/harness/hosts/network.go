@@ -62,15 +62,18 @@ func WithDownloads(f func() error) error {
 	return process.Within(first, f)
 }
 
-// networks returns the addresses of a host, by its number. Peers and clients use the last one.
+// networks returns the addresses of a host, by its number. Peers use the last one.
 func (k Kind) networks(number int) []netip.Prefix {
 	private := netip.MustParsePrefix(fmt.Sprintf("10.77.0.%d/24", number))
 	public := netip.MustParsePrefix(fmt.Sprintf("198.51.100.%d/24", number))
+	six := netip.MustParsePrefix(fmt.Sprintf("fd77::%d/64", number))
 
-	if k.Addressing == IPv6 {
-		return []netip.Prefix{netip.MustParsePrefix(fmt.Sprintf("fd77::%d/64", number))}
-	}
-	if k.Addressing == Translated {
+	switch k.Addressing {
+	case IPv6:
+		return []netip.Prefix{six}
+	case DualStack:
+		return []netip.Prefix{private, six}
+	case Translated:
 		return []netip.Prefix{private, public}
 	}
 	return []netip.Prefix{private}
@@ -79,17 +82,36 @@ func (k Kind) networks(number int) []netip.Prefix {
 // Outside is the address of the test itself, for controllers.
 func (k Kind) Outside() netip.Addr { return k.networks(outsideNumber)[0].Addr() }
 
+func (k Kind) usesNames() bool {
+	return k.Addressing == Named || k.Addressing == Blank || k.Addressing == DualStack
+}
+
 func fullName(number int) string { return fmt.Sprintf("db%d.example.test", number) }
 
-// hostsFile returns /etc/hosts. Where cassandra.yaml has no names, a host resolves its own name to loopback, as on Debian.
+// cloudName is the name that a cloud gives an address.
+func cloudName(address netip.Addr) string {
+	return "ip-" + strings.NewReplacer(".", "-", ":", "-").Replace(address.String()) + ".cloud.test"
+}
+
+// hostsFile returns /etc/hosts, in which each address has a reverse name. Where cassandra.yaml has no names, a host resolves its own
+// name to loopback, as on Debian.
 func (k Kind) hostsFile(number int) string {
 	text := "127.0.0.1 localhost\n::1 localhost ip6-localhost\n"
-	if k.Addressing != Named && k.Addressing != Blank {
-		return text + fmt.Sprintf("127.0.1.1 db%d\n", number)
+	if !k.usesNames() {
+		text += fmt.Sprintf("127.0.1.1 db%d\n", number)
 	}
 
 	for n := 1; n <= maxNodes; n++ {
-		text += fmt.Sprintf("%s %s db%d\n", k.networks(n)[0].Addr(), fullName(n), n)
+		networks := k.networks(n)
+		for i, network := range networks {
+			names := fmt.Sprintf("%s db%d", fullName(n), n)
+			if !k.usesNames() {
+				names = cloudName(network.Addr())
+			} else if i < len(networks)-1 {
+				names = cloudName(network.Addr()) + " " + names
+			}
+			text += fmt.Sprintln(network.Addr(), names)
+		}
 	}
 	return text
 }
