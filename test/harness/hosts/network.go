@@ -18,8 +18,8 @@ import (
 const (
 	// isolatedVariable is set in a process that has its own network and mounts. It holds the descriptor of the first network.
 	isolatedVariable = "CSM_TEST_ISOLATED"
-	// maxNodes is the number of hosts that have a name.
-	maxNodes = 8
+	// maxNodes is the number of addresses that have a name.
+	maxNodes = 32
 	// outsideNumber ends the addresses of the test itself.
 	outsideNumber = 254
 )
