@@ -50,7 +50,7 @@ func (c Cluster) Conditions() (out []health.Condition) {
 	accepts := func(n Node) bool { return n.lacks(tlschange.NoDefaultPassword) }
 	if i := slices.IndexFunc(c.Nodes, accepts); i >= 0 && slices.Contains(required, tlschange.NoDefaultPassword) {
 		out = append(out, defaultPasswordBack.On(c.Name, "%s accepts the default password of the role cassandra", c.Nodes[i].id()).
-			Fix("retire the role with {}", "csm cluster secure "+id))
+			Fix("retire the role with {}; with another authenticator, change its password there", "csm cluster secure "+id))
 	}
 	return out
 }
