@@ -133,6 +133,9 @@ func (s *server) loops(agents *agentapi.Server, served []feature.Feature) []feat
 const lastAnswers = 8 * time.Second
 
 func (s *server) agentAPI() *agentapi.Server {
+	reverseNames := hostnames.ReverseNames{Store: s.Store, Log: s.node, Resolver: net.DefaultResolver, Rules: s.hostNames().Rules,
+		SharesHost: s.Env.IsTrial}
+
 	d := agentapi.Deps{
 		Tracer: s.Traces.Tracer(), Events: s.Env.Events, Activity: &activity.Intake{Env: s.Env},
 		Fleet: s.Fleet, Joining: s.Joining, Store: s.Store, Log: s.node, Issuer: s.Router.Issuer(s.Issuance),
@@ -142,7 +145,7 @@ func (s *server) agentAPI() *agentapi.Server {
 		RingLogin:   s.Database.AgentLogin,
 		JMXLogins:   s.Database.JMXLogins,
 		MedusaFiles: s.bundles().MedusaFiles,
-		AddNames:    hostnames.ReverseNames{Store: s.Store, Log: s.node, Resolver: net.DefaultResolver, Rules: s.hostNames().Rules}.Add,
+		AddNames:    reverseNames.Add,
 		Relays:      s.Relays,
 		Tickets:     s.Tickets.Config,
 		Met:         func(result string) { s.Metrics.Handshakes.WithLabelValues(result).Inc() },

@@ -41,6 +41,7 @@ func TestACertificateHasTheReverseNameOfTheClientsAddress(t *testing.T) {
 		"it does not lead back":      {given, oneName{name, nil}, false},
 		"it also leads elsewhere":    {given, oneName{name, []string{given, other}}, false},
 		"the address is only a word": {other, oneName{name, []string{other}}, false},
+		"the controller's loopback":  {"127.0.0.1", oneName{name, []string{"127.0.0.1"}}, false},
 		"another node has it":        {given, oneName{"n2.example", []string{given}}, false},
 		"Java cannot verify it":      {given, oneName{"db_1.example", []string{given}}, false},
 	} {

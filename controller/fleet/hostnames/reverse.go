@@ -40,6 +40,8 @@ type ReverseNames struct {
 	Log      state.Log
 	Resolver Resolver
 	Rules    *Rules
+	// SharesHost is true in a trial. Otherwise this controller's names for loopback are its own: Debian gives it 127.0.1.1.
+	SharesHost bool
 }
 
 // Add stores the names that a node lacks, for its next certificate. It leaves out those of other nodes, and those that the cluster's
@@ -104,7 +106,10 @@ func (r ReverseNames) lookUp(ctx context.Context, n Node) (names []string) {
 
 	for _, text := range n.clientAddresses() {
 		address, err := netip.ParseAddr(text)
-		if err != nil || address.IsLoopback() || !slices.Contains(n.Names.IPs, text) { // each host has its own names for loopback
+		if err != nil || !slices.Contains(n.Names.IPs, text) {
+			continue
+		}
+		if address.IsLoopback() && !r.SharesHost {
 			continue
 		}
 
