@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/activity"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -132,6 +133,9 @@ func (s *server) loops(agents *agentapi.Server, served []feature.Feature) []feat
 const lastAnswers = 8 * time.Second
 
 func (s *server) agentAPI() *agentapi.Server {
+	reverseNames := hostnames.ReverseNames{Store: s.Store, Log: s.node, Resolver: net.DefaultResolver, Rules: s.hostNames().Rules,
+		SharesHost: s.Env.IsTrial}
+
 	d := agentapi.Deps{
 		Tracer: s.Traces.Tracer(), Events: s.Env.Events, Activity: &activity.Intake{Env: s.Env},
 		Fleet: s.Fleet, Joining: s.Joining, Store: s.Store, Log: s.node, Issuer: s.Router.Issuer(s.Issuance),
@@ -141,6 +145,7 @@ func (s *server) agentAPI() *agentapi.Server {
 		RingLogin:   s.Database.AgentLogin,
 		JMXLogins:   s.Database.JMXLogins,
 		MedusaFiles: s.bundles().MedusaFiles,
+		AddNames:    reverseNames.Add,
 		Relays:      s.Relays,
 		Tickets:     s.Tickets.Config,
 		Met:         func(result string) { s.Metrics.Handshakes.WithLabelValues(result).Inc() },
