@@ -8080,6 +8080,8 @@ components:
             - "null"
         broadcastAddress:
           type: string
+        broadcastRpcAddress:
+          type: string
         clusterName:
           type: string
         configPath:
@@ -18909,6 +18911,9 @@ components:
           type:
             - array
             - "null"
+        keepsLogins:
+          description: CSM cannot write roles on this ring, so a bundle has no login
+          type: boolean
         keyspaces:
           description: those of applications, and system_auth; absent unless CSM knows all
           items:

@@ -1950,23 +1950,24 @@ type InstallIssuerRequest struct {
 }
 
 type Instance struct {
-	Allows           []string   `json:"allows,omitzero"` // what agent.yaml allows: edit, restart and, in a cluster with protections, repair
-	BroadcastAddress string     `json:"broadcastAddress,omitzero"`
-	ClusterName      string     `json:"clusterName,omitzero"`
-	ConfigPath       string     `json:"configPath,omitzero"`
-	Datacenter       string     `json:"datacenter,omitzero"`
-	Findings         []Finding  `json:"findings,omitzero"`
-	HostID           string     `json:"hostId,omitzero"`
-	InternodeTLS     string     `json:"internodeTls,omitzero"` // as cassandra.yaml sets it; absent if unknown (known values: none, one-way, mutual)
-	KeptFiles        []KeptFile `json:"keptFiles,omitzero"`    // what CSM leaves on the host; absent until the agent has learned of a release
-	ListenAddress    string     `json:"listenAddress,omitzero"`
-	NativePort       int64      `json:"nativePort,omitzero"`
-	Rack             string     `json:"rack,omitzero"`
-	Reload           *Reload    `json:"reload,omitzero"` // how Cassandra is made to read its stores again
-	RpcAddress       string     `json:"rpcAddress,omitzero"`
-	Running          bool       `json:"running"`
-	StoragePort      int64      `json:"storagePort,omitzero"`
-	Version          string     `json:"version,omitzero"`
+	Allows              []string   `json:"allows,omitzero"` // what agent.yaml allows: edit, restart and, in a cluster with protections, repair
+	BroadcastAddress    string     `json:"broadcastAddress,omitzero"`
+	BroadcastRpcAddress string     `json:"broadcastRpcAddress,omitzero"`
+	ClusterName         string     `json:"clusterName,omitzero"`
+	ConfigPath          string     `json:"configPath,omitzero"`
+	Datacenter          string     `json:"datacenter,omitzero"`
+	Findings            []Finding  `json:"findings,omitzero"`
+	HostID              string     `json:"hostId,omitzero"`
+	InternodeTLS        string     `json:"internodeTls,omitzero"` // as cassandra.yaml sets it; absent if unknown (known values: none, one-way, mutual)
+	KeptFiles           []KeptFile `json:"keptFiles,omitzero"`    // what CSM leaves on the host; absent until the agent has learned of a release
+	ListenAddress       string     `json:"listenAddress,omitzero"`
+	NativePort          int64      `json:"nativePort,omitzero"`
+	Rack                string     `json:"rack,omitzero"`
+	Reload              *Reload    `json:"reload,omitzero"` // how Cassandra is made to read its stores again
+	RpcAddress          string     `json:"rpcAddress,omitzero"`
+	Running             bool       `json:"running"`
+	StoragePort         int64      `json:"storagePort,omitzero"`
+	Version             string     `json:"version,omitzero"`
 }
 
 type InventoryEndpoint struct {
@@ -4202,6 +4203,7 @@ type SecurePlan struct {
 	Clients           []SecureClient   `json:"clients"`                    // seen in the last 30 days
 	HasSuperuser      bool             `json:"hasSuperuser,omitzero"`      // CSM has its own superuser on the ring, so the run needs no password
 	HostNames         []AddedHostNames `json:"hostNames,omitzero"`         // add these to the names of the nodes before the start
+	KeepsLogins       bool             `json:"keepsLogins,omitzero"`       // CSM cannot write roles on this ring, so a bundle has no login
 	Keyspaces         []string         `json:"keyspaces,omitzero"`         // those of applications, and system_auth; absent unless CSM knows all
 	Notes             []string         `json:"notes,omitzero"`             // side effects that need no decision
 	Quiet             string           `json:"quiet"`                      // how long clients are watched before each step that could cut them off
