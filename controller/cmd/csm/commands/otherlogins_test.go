@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	plugIn    = "corp.DirectoryAuthenticator"
+	plugIn       = "corp.DirectoryAuthenticator"
 	withoutRoles = "cluster secure dev --dry-run --skip replication,superuser,retire,csm-superuser,chosen-access --app orders"
 )
 
