@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// jobLimit bounds the work, and thus how long passwords stay in memory.
+	// jobLimit bounds the work after the last request for it, and thus how long passwords stay in memory.
 	jobLimit = 5 * time.Minute
 	// keepResult is how long a result waits for the next try. After that, the ring must be read again.
 	keepResult = 30 * time.Second
@@ -32,6 +32,8 @@ type jobs struct {
 
 type job struct {
 	digest [sha256.Size]byte
+	// limit cancels the work.
+	limit *time.Timer
 	// done is closed when covered, warnings and err are set.
 	done              chan struct{}
 	covered, warnings []string
@@ -43,26 +45,41 @@ func (all *jobs) await(ctx context.Context, work migration.RoleWork) ([]string, 
 	if err != nil {
 		return nil, fmt.Errorf("encode the work on roles: %w", err)
 	}
-	own := &job{digest: sha256.Sum256(encoded), done: make(chan struct{})}
+	digest := sha256.Sum256(encoded)
 
 	for {
-		stored, running := all.byCluster.LoadOrStore(work.Cluster, own)
-		if !running {
-			go all.run(context.WithoutCancel(ctx), own, work)
-		}
-
-		j := stored.(*job)
+		j := all.join(context.WithoutCancel(ctx), digest, work)
 		select {
 		case <-ctx.Done():
 			return nil, all.errUnfinished(work.Cluster)
 		case <-j.done:
 		}
 		all.byCluster.CompareAndDelete(work.Cluster, j)
-		if j.digest == own.digest {
+		if j.digest == digest {
 			j.passWarnings(work.Warn)
 			return j.covered, j.err
 		}
 	}
+}
+
+// join returns the cluster's job, and starts one if there is none. A large ring takes any time, so each retry extends the limit.
+func (all *jobs) join(ctx context.Context, digest [sha256.Size]byte, work migration.RoleWork) *job {
+	ctx, cancel := context.WithCancelCause(ctx)
+	own := &job{digest: digest, done: make(chan struct{}), limit: time.AfterFunc(jobLimit, func() { cancel(context.DeadlineExceeded) })}
+
+	stored, isRunning := all.byCluster.LoadOrStore(work.Cluster, own)
+	if !isRunning {
+		go all.run(ctx, own, work)
+		return own
+	}
+
+	own.limit.Stop()
+	cancel(nil)
+	j := stored.(*job)
+	if j.digest == digest {
+		j.limit.Reset(jobLimit)
+	}
+	return j
 }
 
 func (all *jobs) errUnfinished(cluster string) error {
@@ -84,14 +101,16 @@ func (j *job) passWarnings(warn func(string)) {
 }
 
 func (all *jobs) run(ctx context.Context, j *job, work migration.RoleWork) {
-	ctx, cancel := context.WithTimeout(ctx, jobLimit)
-	defer cancel()
-
 	work.Warn = func(text string) { j.warnings = append(j.warnings, text) }
 	j.err = panics.Catch(all.log, "write the first roles", func() (err error) {
 		j.covered, err = all.write(ctx, work)
 		return err
 	})
+	if j.err != nil && ctx.Err() != nil {
+		j.err = fault.From(context.Cause(ctx))
+	}
+
+	j.limit.Reset(0)
 	close(j.done)
 	cluster := work.Cluster // the timer must not hold the passwords
 	time.AfterFunc(keepResult, func() { all.byCluster.CompareAndDelete(cluster, j) })
