@@ -14,7 +14,7 @@ import (
 var unlistedExpiries = map[string]string{
 	"`csm inventory list` shows every certificate": "revocations.not_after forecast_renewals.not_after_ms signer_orders.not_after_ms",
 	"it is a step of work in progress": `outcomes.expires kept_outcomes.expires moves.expires_ms link_wishes.until_ms
-		offered_keys.expire_time push_targets.stay_until_ms login_links.expire_time`,
+		offered_keys.expire_time push_targets.stay_until_ms login_links.expire_time cluster_departures.until_ms`,
 	"the user logs in again":  "login_sessions.expire_time login_users.locked_until",
 	"it is no time of expiry": "approval_rules.expire_after_ms compliance_findings.expiry_recorded finding_digests.until_ms",
 }

@@ -189,7 +189,7 @@ func (s *system) issue(ca, name, altName string) {
 // followStep runs the commands under a heading of the guide, for each store that has ports.
 func (s *system) followStep(heading string, h handoverFile) {
 	s.t.Helper()
-	script := manual.Read(s.t, "guides/hand-over.md").Section(s.t, heading).Blocks("sh")[0].Text
+	script := manual.Read(s.t, "start/hand-over.md").Section(s.t, heading).Blocks("sh")[0].Text
 
 	for _, store := range h.Expiries {
 		if len(store.Ports) == 0 {

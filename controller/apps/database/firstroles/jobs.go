@@ -17,6 +17,8 @@ import (
 const (
 	// jobLimit bounds the work after the last request for it, and thus how long passwords stay in memory.
 	jobLimit = 5 * time.Minute
+	// answerWithin is below the time for which clients wait, so that they learn of the progress.
+	answerWithin = 25 * time.Second
 	// keepResult is how long a result waits for the next try. After that, the ring must be read again.
 	keepResult = 30 * time.Second
 )
@@ -46,6 +48,8 @@ func (all *jobs) await(ctx context.Context, work migration.RoleWork) ([]string, 
 		return nil, fmt.Errorf("encode the work on roles: %w", err)
 	}
 	digest := sha256.Sum256(encoded)
+	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	defer cancel()
 
 	for {
 		j := all.join(context.WithoutCancel(ctx), digest, work)
@@ -87,7 +91,7 @@ func (all *jobs) errUnfinished(cluster string) error {
 	if percent, isLong := all.repaired(cluster); isLong {
 		return fault.New(fault.Unavailable, "auth-repairing", "CSM has repaired %d %% of system_auth", percent).Do(remedy)
 	}
-	return fault.New(fault.Unavailable, "timeout", "CSM is still writing the roles").Do(remedy)
+	return fault.New(fault.Unavailable, "roles-unwritten", "CSM is still writing the roles").Do(remedy)
 }
 
 // passWarnings gives them to the request that takes the result, because the one that began the job may have ended.

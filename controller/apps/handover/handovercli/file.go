@@ -81,7 +81,7 @@ type nodeFile struct {
 }
 
 var nextSteps = []string{
-	"move the nodes and their clients to another CA before the first notAfter: docs/guides/hand-over.md has the steps",
+	"move the nodes and their clients to another CA before the first notAfter: docs/start/hand-over.md has the steps",
 	"keep the anchors, and the pem of each peer CA in otherExpiries, in the truststores until no certificate chains to them",
 	"give each application the file that bundles names for it, before its present version expires",
 	"stop `csm app refresh` for these bundles, and let clients of a gateway connect to the nodes: a gateway needs the controllers",

@@ -37,7 +37,7 @@ func Command(a *cli.App) *cobra.Command {
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Long: "Nodes and bundles that would expire within 180 days first get a last certificate, for up to 398 days. CSM then releases the nodes, and\n" +
 			"drops its own roles as the superuser of the passwords file. Applications keep their logins. The hand-over file names each file that\n" +
-			"stays and each date, and has no key or password. After a failure, repeat the command. See docs/guides/hand-over.md.",
+			"stays and each date, and has no key or password. After a failure, repeat the command. See docs/start/hand-over.md.",
 		Example: "  csm cluster release prod-eu --reason 'goes to team B' --dry-run\n" +
 			"  csm cluster release prod-eu --reason 'goes to team B' --out prod-eu.json --plan HASH"}
 	c.Flags().StringVar(&x.out, "out", "", "hand-over file to create (default CLUSTER-handover.json)")
