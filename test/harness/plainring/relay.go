@@ -3,8 +3,8 @@
 package plainring
 
 import (
-	"bytes"
 	"bufio"
+	"bytes"
 	"context"
 	"fmt"
 	"io"

@@ -112,6 +112,7 @@ func (c *Conn) scanTable(ctx context.Context, level gocql.Consistency, table, se
 func (c *Conn) scanSlice(ctx context.Context, t tableScan, s *slicer) error {
 	q, err := c.querySlice(ctx, t, s.slice())
 	if err != nil {
+		s.width = ringParts // a ring that cannot be divided may still answer the next time
 		return err
 	}
 
@@ -126,10 +127,13 @@ func (c *Conn) scanSlice(ctx context.Context, t tableScan, s *slicer) error {
 	switch {
 	case err == nil:
 		s.advance(time.Since(began))
-	case timedOut(err) && s.narrow() && !hasGivenRows:
 		return nil
+	case !timedOut(err), !s.narrow():
+		return err
+	case hasGivenRows: // the caller would get them twice
+		return err
 	}
-	return err
+	return nil
 }
 
 func (c *Conn) querySlice(ctx context.Context, t tableScan, s slice) (*gocql.Query, error) {

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestAHandOverNeedsASuperuserThatStays(t *testing.T) {
@@ -81,4 +82,19 @@ func TestAReleaseWaitsForTheLastCertificatesOfTheNodes(t *testing.T) {
 	u.wantText((<-ended).err, "CSM still manages the cluster")
 
 	u.prints(0, release+" --keep-certificates", "the agent of prod/n1 has not confirmed the release")
+}
+
+func TestAHostRenewsItsBundleOnceBeforeARelease(t *testing.T) {
+	t.Parallel()
+	u, _ := withDatabase(t)
+	u.prints(0, "db grant --app orders --keyspace shop")
+	u.prints(0, "bundle create orders --ttl 30d --out ~/orders.zip")
+	const refresh = "app refresh ~/orders.zip --exec true --once"
+	u.omits(refresh, "replaced the files")
+
+	u.w.Pass(time.Second)
+	u.prints(0, "api POST /v1/tenants/default/clusters/prod:prepareRelease")
+	u.prints(0, refresh, "replaced the files")
+	u.prints(0, "bundle get orders-prod", "in 397d")
+	u.prints(0, refresh+" --dry-run", "would_renew=false")
 }
