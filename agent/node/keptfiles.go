@@ -35,12 +35,17 @@ func (n *Node) keptFiles() []*agentv1.KeptFile {
 	}
 	dropIns, _ := filepath.Glob(systemdFolder + "/*.d/csm-agent.conf") // the pattern is valid
 
+	site := in.RestartSite(n.o.Watched)
+
 	var files fileList
 	files.add("store", stores...)
 	files.add("jmx-logins", in.JMXLoginFile())
 	files.add("medusa", string(medusa.FolderIn(in.StoreFolders()[0])))
-	files.add("note", append(notesIn(folders), in.RestartSite(n.o.Watched).Notes)...)
-	files.add("agent", append(dropIns, systemdFolder+"/csm-agent.service.d", n.o.Watched, n.o.Config.Folder(in))...)
+	files.add("note", append(notesIn(folders), site.Notes)...)
+	files.add("agent", append(dropIns, systemdFolder+"/csm-agent.service.d", n.o.Watched, site.Hook, n.o.Config.Folder(in))...)
+	if !n.inPod() {
+		files.add("agent", n.o.Config.JoinFor(in).File)
+	}
 	return files[:min(len(files), maxKeptFiles)]
 }
 

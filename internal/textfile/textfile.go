@@ -36,7 +36,7 @@ func errNotText(name string, line int) error {
 	}
 
 	cause := fault.New(fault.Invalid, "bad-encoding", "%s:%d: this line is not UTF-8 text", name, line).
-		Do("save the file as UTF-8, or as UTF-16 with a byte-order mark; for Latin-1: iconv -f ISO-8859-1 -t UTF-8")
+		Do("save the file as UTF-8, or as UTF-16 with a byte-order mark; `iconv -f WINDOWS-1252 -t UTF-8` converts it, or -f UTF-16LE")
 	return &Error{Line: line, cause: cause}
 }
 

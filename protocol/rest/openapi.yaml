@@ -7733,7 +7733,7 @@ components:
             - array
             - "null"
         kept:
-          description: the roles that CSM has managed, which keep their access
+          description: the roles that keep their access; without a superuser, only those that CSM has managed
           examples:
             - - orders
           items:
@@ -41488,7 +41488,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: Give the nodes and bundles of a cluster long certificates at each renewal, for three days
+      summary: Give the nodes and bundles of a cluster long certificates at each renewal, for one day
       tags:
         - clusters
       x-csm-permission: cluster:release

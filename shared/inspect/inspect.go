@@ -126,6 +126,9 @@ func Read(data, password []byte, now time.Time) ([]*Item, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(entries) == 0 && password == nil {
+			return nil, fault.New(fault.Invalid, "no-password", "the keystore shows no certificate without its password").Do("add --password-file FILE")
+		}
 		for _, e := range entries {
 			for n, c := range e.Chain {
 				item := ofCertificate(c, now)

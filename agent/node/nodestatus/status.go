@@ -173,8 +173,9 @@ func Health(s Status, running bool, now time.Time) (Level, []Note) {
 		add(Yellow, "", "results of changes that no controller has received yet: %d", s.Unreported)
 	}
 	for _, st := range s.Stores {
-		storeHealth(st, s.Running || s.Starting, now, add)
-		if st.Kept != nil && s.Released != "" {
+		if s.Released == "" { // afterwards, the new owner replaces the stores
+			storeHealth(st, s.Running || s.Starting, now, add)
+		} else if st.Kept != nil {
 			add(Yellow, "keep it if that CA may be needed again, with its private key, or remove the folder",
 				"the certificate that store %s had before CSM replaced it is stored in %s", st.Name, st.Kept.Path)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -95,7 +96,13 @@ func ReadConnection(ctx context.Context, q state.Querier, cluster string) (Conne
 
 // Connection is ReadConnection on this controller's state.
 func (s *Service) Connection(ctx context.Context, cluster string) (Connection, error) {
-	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (Connection, error) { return ReadConnection(ctx, q, cluster) })
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (Connection, error) {
+		c, err := ReadConnection(ctx, q, cluster)
+		if fault.HasReason(err, NotConnected) && fault.HasReason(trust.CheckManaged(ctx, q, cluster), "cluster-released") {
+			err = fault.From(err).Do("the cluster was released, so ask its new owner")
+		}
+		return c, err
+	})
 }
 
 // Connections returns the connections of all clusters.
@@ -140,7 +147,7 @@ func (s *Service) Disconnect(ctx context.Context, cluster, actor string) error {
 
 	err = s.propose(ctx, cluster, actor, &clusterv1.DisconnectDatabase{Cluster: cluster})
 	if fault.HasReason(err, "database-in-use") {
-		return fault.From(err).Do("revoke the bundles of the cluster first, or hand them over with `csm cluster release %s`", resource.Last(cluster))
+		return fault.From(err).Do("revoke the bundles of the cluster first, or hand them over with `csm cluster release %s --reason TEXT`", resource.Last(cluster))
 	}
 	return err
 }

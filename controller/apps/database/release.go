@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
@@ -26,6 +27,8 @@ type Heir struct {
 	*ringdb.Conn
 	// OwnRoles are CSM's roles that the ring has.
 	OwnRoles []string
+	// Roles are all that the ring has, sorted.
+	Roles []string
 }
 
 // LogInAsHeir proves that the ring has a superuser that does not depend on CSM. The password is neither stored nor logged.
@@ -51,7 +54,7 @@ func (s *Service) LogInAsHeir(ctx context.Context, c Connection, superuser, pass
 	if err != nil {
 		return nil, err
 	}
-	return &Heir{Conn: conn, OwnRoles: c.ownRolesIn(actual)}, nil
+	return &Heir{Conn: conn, OwnRoles: c.ownRolesIn(actual), Roles: slices.Sorted(maps.Keys(actual.Roles))}, nil
 }
 
 // ownRolesIn leaves out a controllers' role that an operator has lent to CSM, because people may log in with it too.

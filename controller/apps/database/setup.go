@@ -164,7 +164,7 @@ func (s *Service) forgetRefused(ctx context.Context, cluster string, instances [
 		return fmt.Errorf("remove the connection after %q: %w", refusal, err)
 	}
 	if slices.ContainsFunc(instances, keepsLogins) {
-		return fault.From(refusal).Do("CSM cannot manage the roles of this cluster; `csm bundle create --allow-unrevocable` makes a file without a login")
+		return fault.From(refusal).Do("CSM cannot manage the roles of this cluster; `csm bundle create APP --allow-unrevocable` makes a file without a login")
 	}
 	return refusal
 }

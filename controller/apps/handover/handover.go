@@ -38,7 +38,7 @@ type HandedOverRoles struct {
 	Dropped []string `json:"dropped" example:"[\"csm\"]" doc:"CSM's own roles"`
 	Left    []string `json:"left" doc:"CSM's own roles that a superuser should drop, if the ring has them"`
 	Ended   []string `json:"ended" doc:"personal and temporary logins, which end early"`
-	Kept    []string `json:"kept" example:"[\"orders\"]" doc:"the roles that CSM has managed, which keep their access"`
+	Kept    []string `json:"kept" example:"[\"orders\"]" doc:"the roles that keep their access; without a superuser, only those that CSM has managed"`
 }
 
 // HandOver can be repeated after any failure. A dry run verifies the superuser, also before the release.
@@ -61,6 +61,7 @@ func (s *Service) HandOver(ctx context.Context, r Request) (HandedOverRoles, err
 		}
 		defer heir.Close()
 		out.Dropped, out.Left = append(out.Dropped, heir.OwnRoles...), []string{}
+		out.Kept = slices.DeleteFunc(heir.Roles, func(role string) bool { return slices.Contains(out.Dropped, role) || slices.Contains(out.Ended, role) })
 	}
 	if state.OnlyTries(ctx) {
 		return out, nil
@@ -184,7 +185,7 @@ func (h holdings) checkReleased() error {
 	}
 
 	id := resource.Last(h.cluster)
-	return fault.New(fault.Refused, "not-released", "CSM still manages the nodes of %s", id).Do("run `csm cluster release %s`", id)
+	return fault.New(fault.Refused, "not-released", "CSM still manages the nodes of %s", id).Do("run `csm cluster release %s --reason TEXT`", id)
 }
 
 func (h holdings) checkAllEnded() error {

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -111,6 +112,9 @@ func (d *draft) readForApply(ctx context.Context, q state.Querier, s Spec, now t
 
 func (d *draft) read(ctx context.Context, q state.Querier, s Spec, now time.Time) (err error) {
 	if err := d.readForApply(ctx, q, s, now); err != nil {
+		return err
+	}
+	if err := trust.CheckManaged(ctx, q, s.Cluster); err != nil {
 		return err
 	}
 	if d.clients(); *d.clientsErr != nil { // the draft outlives q

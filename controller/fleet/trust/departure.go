@@ -17,7 +17,7 @@ const (
 	// leastLife is how long each certificate must last after a release, so that the new owner has time to replace it.
 	leastLife = 180 * 24 * time.Hour
 	// departureLapse ends the long lifetimes in a cluster whose release was given up.
-	departureLapse = 3 * 24 * time.Hour
+	departureLapse = 24 * time.Hour
 )
 
 // DeparturesTable holds the clusters that are about to be released.
@@ -30,7 +30,7 @@ CREATE TABLE cluster_departures (
 
 // ReleasePrepared is the audit event of PrepareRelease.
 var ReleasePrepared = events.Type{Name: "cluster.prepare-release", Severity: events.Medium, Security: true,
-	Doc: "For three days, the nodes and bundles of a cluster get certificates with the longest life that is allowed."}
+	Doc: "For one day, the nodes and bundles of a cluster are renewed with the longest life that is allowed."}
 
 // A Departure is the time before a release in which a cluster gets its last certificates. It is zero at any other time.
 type Departure struct{ Since time.Time }

@@ -1846,7 +1846,7 @@ type HandOverBody struct {
 type HandedOverRoles struct {
 	Dropped []string `json:"dropped"` // CSM's own roles
 	Ended   []string `json:"ended"`   // personal and temporary logins, which end early
-	Kept    []string `json:"kept"`    // the roles that CSM has managed, which keep their access
+	Kept    []string `json:"kept"`    // the roles that keep their access; without a superuser, only those that CSM has managed
 	Left    []string `json:"left"`    // CSM's own roles that a superuser should drop, if the ring has them
 }
 

@@ -139,8 +139,8 @@ const otherFlags = `
 	exclude exec expires-within expiry-thresholds explain fail-on fail-on-expiry fail-on-findings fail-on-unknown failure-budget fatal-only
 	filter fingerprint first first-nodes for-tenant force format found from gateway github-audience goal grant group group-by
 	hand-over helo host host-key http-port id id-token-file identity inhibit-any-policy inhibit-mapping insecure instance internode-port ip
-	ip-addresses issuer issuer-ca jmx jmx-app jmx-port jump jwks keep keep-audit keep-certificates keep-key key key-file key-format key-out key-password-file
-	key-protection key-uri keys keyspace kind known-hosts label leaked level levels limit link log-format log-level management-port markdown max-cas
+	ip-addresses issuer issuer-ca jmx jmx-app jmx-port jump jwks keep keep-audit keep-certificates keep-key keep-roles key key-file key-format key-out
+	key-password-file key-protection key-uri keys keyspace kind known-hosts label leaked level levels limit link log-format log-level management-port markdown max-cas
 	max-certificates-per-day max-clusters max-connections max-nodes max-rate max-requests-per-second max-unavailable
 	metadata-port method metrics mode month namespace need network new-key new-password new-superuser no-color no-descriptions
 	no-password no-peers no-way-back node oauth-client-id oauth-scope oauth-url objective ocsp of off older-than once only-this-account open operator

@@ -115,7 +115,7 @@ func (s *Service) draftCertificate(ctx context.Context, d *Draft, defaultValidit
 		Validity: d.Spec.Validity, DefaultValidity: defaultValidity}
 	if d.Spec.Temporary() {
 		d.request.Validity = max(minValidity, s.Clock.Until(d.Spec.Until))
-	} else if last := d.target.departure.Validity(); last != 0 {
+	} else if last := d.target.departure.Validity(); d.Renew && last != 0 {
 		d.request.Validity, d.request.PreferredValidity = 0, last
 	}
 	if err := s.limitToApplication(ctx, d); err != nil {

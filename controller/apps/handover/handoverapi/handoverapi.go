@@ -48,7 +48,7 @@ func Feature(s *handover.Service) feature.Feature {
 		Events: []events.Type{trust.ReleasePrepared, handover.HandedOver},
 		Routes: func(a *rest.API) {
 			rest.Handle(a, operation("prepareClusterRelease", "prepareRelease",
-				"Give the nodes and bundles of a cluster long certificates at each renewal, for three days"), "cluster:release", api{s}.prepare)
+				"Give the nodes and bundles of a cluster long certificates at each renewal, for one day"), "cluster:release", api{s}.prepare)
 			rest.Handle(a, operation("handOverCluster", "handOver",
 				"Drop CSM's own roles from a released cluster, and leave it the other roles and its bundles"), "cluster:release", api{s}.handOver)
 		},

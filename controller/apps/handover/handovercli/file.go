@@ -25,7 +25,7 @@ type handover struct {
 	Cluster string    `json:"cluster"`
 	Written time.Time `json:"writeTime"`
 	Reason  string    `json:"reason"`
-	// IsComplete is false in the file of a command that has not finished, which the next one replaces.
+	// IsComplete is false in the file of a command that has not finished or that lacks a node's files. The next one continues it.
 	IsComplete bool              `json:"complete"`
 	Next       []string          `json:"next"`
 	Nodes      []json.RawMessage `json:"nodes"`
@@ -84,7 +84,7 @@ var nextSteps = []string{
 	"move the nodes and their clients to another CA before the first notAfter: docs/start/hand-over.md has the steps",
 	"keep the anchors, and the pem of each peer CA in otherExpiries, in the truststores until no certificate chains to them",
 	"give each application the file that bundles names for it, before its present version expires",
-	"stop `csm app refresh` for these bundles, and let clients of a gateway connect to the nodes: a gateway needs the controllers",
+	"stop `csm app refresh` for these bundles, and let clients of a gateway connect to the nodes; then delete the gateway",
 	"stop and remove csm-agent on each node, first on the unawareNodes; then delete the files whose purpose is agent or note",
 }
 
@@ -99,9 +99,14 @@ func (x *release) checkFile() error {
 	}
 	if err == nil {
 		earlier := handover{IsComplete: true}
-		if json.Unmarshal(data, &earlier) != nil || earlier.IsComplete || earlier.Cluster != x.cluster {
-			return refusal
+		if json.Unmarshal(data, &earlier) != nil || earlier.Cluster != x.cluster {
+			return fault.New(fault.Refused, "no-handover", "%s exists already, so nothing was changed", x.out).Do("name a new file with --out")
 		}
+		if earlier.IsComplete {
+			return fault.New(fault.Refused, "no-handover", "%s is the finished hand-over of %s", x.out, cli.Short(x.cluster)).
+				Do("give it to the new owner; --out writes another, without the bundles and roles")
+		}
+		x.unfinished = &earlier
 	}
 
 	probe, err := os.CreateTemp(filepath.Dir(x.out), ".csm")
@@ -120,6 +125,14 @@ func (x *release) writeFile(h handover) error {
 		return fault.Wrap(err, fault.Refused, "no-handover", "cannot write the hand-over file %s", x.out).Do("name another file with --out")
 	}
 	return nil
+}
+
+func (x *release) beginFile(roles api.HandedOverRoles) (*handover, error) {
+	h, err := x.readHandover(roles)
+	if err != nil {
+		return nil, err
+	}
+	return &h, x.writeFile(h)
 }
 
 func (x *release) readHandover(roles api.HandedOverRoles) (handover, error) {
@@ -230,7 +243,7 @@ func (h handover) summary(path string) string {
 		add("as a superuser, drop these roles of CSM: %s", strings.Join(h.Roles.Left, ", "))
 	}
 	for _, node := range h.Unaware {
-		add("the agent of %s has not confirmed the release; stop it before you change its files", cli.Short(node))
+		add("the agent of %s has not confirmed the release; repeat this command when it is back, or stop it before you change its files", cli.Short(node))
 	}
 	return strings.Join(lines, "\n") + "\n"
 }

@@ -46,11 +46,14 @@ func (h heirFlags) read(s *cli.Session, cluster string) (api.HandOverBody, error
 
 	file := cli.Pick(h.passwords, migrationcli.PasswordsFile(resource.Last(cluster)))
 	saved, err := migrationcli.ReadPasswords(file)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	lack := "names none"
+	if errors.Is(err, fs.ErrNotExist) {
+		lack = "does not exist"
+	} else if err != nil {
 		return api.HandOverBody{}, fault.Wrap(err, fault.Invalid, "bad-passwords", "cannot use %s", file).Do("name another with --passwords")
 	}
 	if saved.Superuser == nil || saved.Superuser.Password == "" {
-		return api.HandOverBody{}, fault.New(fault.Refused, "superuser-needed", "CSM drops its roles as a superuser that stays, and %s names none", file).
+		return api.HandOverBody{}, fault.New(fault.Refused, "superuser-needed", "CSM drops its roles as a superuser that stays, and %s %s", file, lack).
 			Do("name the file with --passwords, add --superuser ROLE --password-file FILE, or add --keep-roles")
 	}
 	return api.HandOverBody{Superuser: saved.Superuser.Role, Password: saved.Superuser.Password}, nil

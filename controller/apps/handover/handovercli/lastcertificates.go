@@ -26,10 +26,12 @@ type shortLived struct {
 	nodes map[string]time.Time
 	// renewing are the bundles that a host renews, and manual those that need a new file.
 	renewing, manual map[string]time.Time
+	// unreachable are the nodes among them whose agents are not connected.
+	unreachable []string
 }
 
 func (x *release) readShortLived(horizon time.Time) (shortLived, error) {
-	short := shortLived{map[string]time.Time{}, map[string]time.Time{}, map[string]time.Time{}}
+	short := shortLived{nodes: map[string]time.Time{}, renewing: map[string]time.Time{}, manual: map[string]time.Time{}}
 	note := func(list map[string]time.Time, name string, end time.Time) {
 		if first, isListed := list[name]; end.Before(horizon) && (!isListed || end.Before(first)) {
 			list[name] = end
@@ -45,6 +47,9 @@ func (x *release) readShortLived(horizon time.Time) (shortLived, error) {
 			if isOurs := store.WantedSHA256 != ""; isOurs && n.State != "revoked" {
 				note(short.nodes, n.Name, store.NotAfter)
 			}
+		}
+		if _, isShort := short.nodes[n.Name]; isShort && !n.Agent.Connected && !n.Agent.Pushed {
+			short.unreachable = append(short.unreachable, n.Name)
 		}
 	}
 
@@ -86,7 +91,8 @@ func (x *release) renewingHosts(b api.Bundle) ([]api.ApplicationHolder, error) {
 	return slices.DeleteFunc(all, func(h api.ApplicationHolder) bool { return h.Bundle != b.Name || h.State != "renewing" }), err
 }
 
-func (x *release) describeLastCertificates() error {
+// describeLastCertificates refuses what would stop their rollout.
+func (x *release) describeLastCertificates(cluster api.Cluster) error {
 	prepared, err := cli.Try(x.Session, op.PrepareClusterRelease(x.cluster))
 	if err != nil {
 		return err
@@ -94,6 +100,15 @@ func (x *release) describeLastCertificates() error {
 	short, err := x.readShortLived(prepared.HorizonTime)
 	if err != nil {
 		return err
+	}
+
+	if len(short.nodes) > 0 && cluster.Frozen != nil {
+		return fault.New(fault.Refused, "frozen", "%s is frozen, so its nodes cannot get a last certificate", cli.Short(x.cluster)).
+			Do("unfreeze it, or add --keep-certificates")
+	}
+	if len(short.unreachable) > 0 {
+		return fault.New(fault.Unavailable, "agent-not-connected", "%s gets no last certificate without its agent", cli.Short(short.unreachable[0])).
+			Do("start the agent, remove the node, or add --keep-certificates")
 	}
 
 	if len(short.nodes) > 0 {

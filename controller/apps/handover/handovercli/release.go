@@ -28,6 +28,8 @@ type release struct {
 	cluster, out     string
 	keepCertificates bool
 	heir             heirFlags
+	// unfinished is the hand-over file of an earlier run, or nil.
+	unfinished *handover
 }
 
 // Command is the verb release of the noun cluster.
@@ -67,11 +69,21 @@ func (x *release) run() error {
 	if err != nil {
 		return err
 	}
-	isManaged := cluster.State != "released"
-	if err := x.describe(roles, heir, isManaged); err != nil {
-		return err
+	if cluster.State == "released" {
+		return x.resume(heir, roles)
 	}
 
+	if !x.keepCertificates {
+		if err := x.describeLastCertificates(cluster); err != nil {
+			return err
+		}
+	}
+	x.describe(roles, heir)
+	return x.start(heir, roles)
+}
+
+// start writes the file before the release, because the later steps delete some of its sources.
+func (x *release) start(heir api.HandOverBody, roles api.HandedOverRoles) error {
 	request := op.ReleaseCluster(x.cluster, api.Why{Reason: x.Reason})
 	if err := cli.ConfirmRequest(x.Session, request); err != nil {
 		return err
@@ -81,29 +93,51 @@ func (x *release) run() error {
 		return err
 	}
 
-	if isManaged && !x.keepCertificates {
+	if !x.keepCertificates {
 		if err := x.issueLastCertificates(); err != nil {
-			x.Say("CSM still manages the cluster; repeat this command to go on, or add --keep-certificates")
+			x.Say("CSM still manages the cluster, and for a day renews it with long certificates; repeat this command, or add --keep-certificates")
 			return err
 		}
 	}
-	return x.handOver(request, heir, roles)
+	file, err := x.beginFile(roles)
+	if err != nil {
+		return err
+	}
+
+	if _, _, err := cli.Send(x.Session, request); err != nil {
+		if cli.MayHaveActed(err) {
+			x.Say("the cluster may be released, so keep %s, and repeat this command", x.out)
+		}
+		return err
+	}
+	return x.handOver(file, heir)
 }
 
-// describe adds to the controller's plan what this command does before and after the release.
-func (x *release) describe(roles api.HandedOverRoles, heir api.HandOverBody, isManaged bool) error {
-	if isManaged && !x.keepCertificates {
-		if err := x.describeLastCertificates(); err != nil {
+// resume finishes the hand-over of a released cluster. Any --plan confirms that, so that the first command can be repeated as it was.
+func (x *release) resume(heir api.HandOverBody, roles api.HandedOverRoles) (err error) {
+	x.describe(roles, heir)
+	if x.Plan == "" || x.DryRun {
+		if err := x.Confirm(cli.Change{Verb: "hand over", Name: x.cluster, Grave: true}); err != nil || x.DryRun {
 			return err
 		}
 	}
 
+	file := x.unfinished // it has the bundles and roles that CSM may have forgotten since
+	if file == nil {
+		if file, err = x.beginFile(roles); err != nil {
+			return err
+		}
+	}
+	return x.handOver(file, heir)
+}
+
+// describe adds to the controller's plan what this command does after the release.
+func (x *release) describe(roles api.HandedOverRoles, heir api.HandOverBody) {
 	x.sayRoles("these personal and temporary logins end", roles.Ended)
 	x.sayRoles(heir.Superuser+" has logged in as a superuser, and drops CSM's own roles", roles.Dropped)
 	x.sayRoles("CSM's own roles stay on the ring", roles.Left)
 	x.Say("applications keep their logins and bundles; CSM can then end none of them")
 	x.Say("hand-over file: %s; it will have the final dates, where the plan has today's", x.out)
-	return nil
 }
 
 func (x *release) sayRoles(what string, roles []string) {
@@ -112,26 +146,14 @@ func (x *release) sayRoles(what string, roles []string) {
 	}
 }
 
-// handOver writes the file before each step that deletes some of its sources.
-func (x *release) handOver(request op.Request[api.Cluster], heir api.HandOverBody, roles api.HandedOverRoles) error {
-	file, err := x.readHandover(roles)
-	if err != nil {
-		return err
-	}
-	if err := x.writeFile(file); err != nil {
-		return err
-	}
-
-	_, raw, err := cli.Send(x.Session, request)
-	if err != nil {
-		if cli.MayHaveActed(err) {
-			x.Say("the cluster may be released, so keep %s, and repeat this command", x.out)
-		}
-		return err
-	}
-
-	if err := x.finish(&file, heir); err != nil {
+func (x *release) handOver(file *handover, heir api.HandOverBody) error {
+	if err := x.finish(file, heir); err != nil {
 		x.Say("the nodes are released, but the hand-over is not complete; repeat this command")
+		return err
+	}
+
+	_, raw, err := cli.Get(x.Session, op.GetCluster(x.cluster))
+	if err != nil {
 		return err
 	}
 	return x.Print(ui.View{Object: raw, Text: file.summary(x.out)})
@@ -149,7 +171,11 @@ func (x *release) finish(file *handover, heir api.HandOverBody) error {
 	if err != nil {
 		return err
 	}
-	file.Roles.Dropped, file.Roles.Left, file.IsComplete = roles.Dropped, roles.Left, true
+	if len(roles.Dropped)+len(roles.Left) > 0 { // an earlier run may have done it
+		file.Roles.Dropped, file.Roles.Left = roles.Dropped, roles.Left
+	}
+
+	file.IsComplete = len(file.Unaware) == 0
 	return x.writeFile(*file)
 }
 

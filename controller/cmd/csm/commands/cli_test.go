@@ -297,7 +297,8 @@ func TestAClusterIsLetGoWithAHandOverFile(t *testing.T) {
 	if out := u.ok(u.run("cluster", "get", "prod", "-o", "json")).out; !strings.Contains(out, `"state": "released"`) {
 		t.Errorf("%s", out)
 	}
-	u.exits(3, u.run(append(release, "--plan", hash)...)) // the file is there
+	u.ok(u.run(append(release, "--plan", hash)...)) // the file still lacks what n8 keeps
+	u.wantText(u.exits(3, u.run("cluster", "secure", "prod", "--dry-run")).err, "let go")
 }
 
 func TestContextsAreKeptAndChosen(t *testing.T) {

@@ -5,7 +5,6 @@ package commands_test
 import (
 	"context"
 	"encoding/json"
-	"strings"
 	"testing"
 	"time"
 )
@@ -15,7 +14,7 @@ func TestAHandOverNeedsASuperuserThatStays(t *testing.T) {
 	u, _ := withDatabase(t)
 	const release = "cluster release prod --reason moved --out ~/prod.json --dry-run "
 
-	u.prints(3, release+"--passwords ~/missing.json", "--keep-roles")
+	u.prints(3, release+"--passwords ~/missing.json", "does not exist", "--keep-roles")
 	u.prints(3, release+"--superuser csm_superuser --password-file "+u.file("password", "secret\r\n"), "ends with the hand-over")
 	u.prints(0, release+"--keep-roles", "CSM's own roles stay on the ring: csm_superuser, csm_agents, csm")
 	u.prints(0, "db status", "ready")
@@ -42,7 +41,14 @@ func TestAHandOverLeavesTheApplicationsTheirLoginsAndCSMNone(t *testing.T) {
 	u.prints(4, "bundle revoke orders-prod --reason late --yes")
 	u.prints(3, "bundle create orders --out ~/later.zip", "let go")
 	u.prints(3, "db connect", "let go")
-	u.prints(3, strings.Replace(release, "--keep-roles", "--dry-run", 1), "--out")
+	u.prints(4, "db status", "new owner")
+
+	u.confirms(release)
+	h.Bundles = nil
+	u.must(json.Unmarshal(u.read(u.path("prod.json")), &h))
+	if len(h.Bundles) != 1 {
+		t.Errorf("a second run left the bundles %+v, want the one of the first", h.Bundles)
+	}
 }
 
 func TestAReleaseThroughRESTGivesNoMoreAccess(t *testing.T) {
@@ -65,6 +71,8 @@ func TestALeavingClusterGivesItsBundlesALongLife(t *testing.T) {
 
 	u.prints(0, "api POST /v1/tenants/default/clusters/prod:prepareRelease")
 	u.prints(0, "bundle renew orders-prod --out ~/next.zip", "in 397d")
+	u.prints(0, "db grant --app carts --keyspace shop")
+	u.prints(0, "bundle create carts --ttl 30d --out ~/carts.zip", "in 29d")
 }
 
 func TestAReleaseWaitsForTheLastCertificatesOfTheNodes(t *testing.T) {
@@ -72,6 +80,9 @@ func TestAReleaseWaitsForTheLastCertificatesOfTheNodes(t *testing.T) {
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1").Install()
 	release := "cluster release prod --reason moved --out ~/prod.json"
+	u.confirms("cluster freeze prod --reason audit")
+	u.prints(3, release+" --dry-run", "is frozen")
+	u.confirms("cluster unfreeze prod --reason done")
 	release += " --plan " + u.find(`--plan (\w+)`, u.run(u.words(release+" --dry-run")...).err)
 
 	ctx, interrupt := context.WithCancel(t.Context())

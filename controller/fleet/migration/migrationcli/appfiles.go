@@ -100,7 +100,8 @@ func (x *securing) warnOfFiles(out *lines, stages []api.SecureStage) {
 		taken = append(taken, id)
 	}
 
-	if len(x.files.jmxApps) > 0 && !x.files.lackLogins && stateOf(stages, tlschange.JMXLogin) == "" {
+	hasLogins := !x.files.lackLogins && stateOf(stages, "logins") != "skipped"
+	if len(x.files.jmxApps) > 0 && hasLogins && stateOf(stages, tlschange.JMXLogin) == "" {
 		out.add("  - the login of --jmx-app works only once JMX has CSM's login; add `--add jmx-login`")
 	}
 }

@@ -42,6 +42,10 @@ func (x *securing) unmetFlags(plan *api.SecurePlan) (out []string) {
 		return out
 	}
 
+	if x.Cmd.Flags().Changed("grant") && stateOf(plan.Stages, "permissions") == "skipped" {
+		out = append(out, "--grant limits nothing, because the stage permissions is skipped")
+	}
+
 	hasIt := x.saved.Superuser != nil && x.saved.Superuser.Role == x.newSuperuser || slices.Contains(plan.Roles, x.newSuperuser)
 	if x.wantsSuperuser && !hasIt && !x.createsSuperuser(plan.Stages, nil) {
 		out = append(out, "--new-superuser has no effect, because this run creates no superuser")

@@ -164,10 +164,11 @@ func (p *passwords) errUnusable(cause error) error {
 }
 
 func (p *passwords) checkNames() error {
-	taken := []string{"", tlschange.DefaultRole, "anonymous"}
+	taken := []string{"", tlschange.DefaultRole, "anonymous", "csm", "csm_agents", "csm_superuser"}
 	for _, name := range append([]string{p.newSuperuser}, p.apps...) {
 		if slices.Contains(taken, name) || strings.Contains(name, "'") {
-			return fault.New(fault.Invalid, "bad-login", "%.60q cannot name a new role", name).Do("use each name once, without apostrophes")
+			return fault.New(fault.Invalid, "bad-login", "%.60q cannot name a new role", name).
+				Do("use each name once, without apostrophes; the names of CSM's own roles are taken")
 		}
 		taken = append(taken, name)
 	}

@@ -2072,7 +2072,7 @@ func OnboardCluster(name string, body api.Why) Request[api.Cluster] {
 	return request[api.Cluster]("POST", named(name, ":onboard", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
-// PrepareClusterRelease: Give the nodes and bundles of a cluster long certificates at each renewal, for three days.
+// PrepareClusterRelease: Give the nodes and bundles of a cluster long certificates at each renewal, for one day.
 func PrepareClusterRelease(name string) Request[api.PreparedRelease] {
 	return request[api.PreparedRelease]("POST", named(name, ":prepareRelease", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }

@@ -1969,7 +1969,7 @@ func (m Methods) OnboardCluster(ctx context.Context, tenant, cluster string, bod
 	return callJSON[Cluster](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:onboard", tenant, cluster), body, opts)
 }
 
-// PrepareClusterRelease: Give the nodes and bundles of a cluster long certificates at each renewal, for three days.
+// PrepareClusterRelease: Give the nodes and bundles of a cluster long certificates at each renewal, for one day.
 func (m Methods) PrepareClusterRelease(ctx context.Context, tenant, cluster string, opts ...option.Option) (*PreparedRelease, error) {
 	return callJSON[PreparedRelease](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:prepareRelease", tenant, cluster), nil, opts)
 }
