@@ -161,7 +161,7 @@ func (s *Service) SetUpIn(ctx context.Context, conn *ringdb.Conn, cluster string
 // forgetRefused removes a connection that could never log in, and returns the refusal.
 func (s *Service) forgetRefused(ctx context.Context, cluster string, instances []instance, actor string, refusal error) error {
 	if err := s.propose(ctx, cluster, actor, &clusterv1.DisconnectDatabase{Cluster: cluster}); err != nil {
-		return fmt.Errorf("remove the connection after %q: %w", refusal, err)
+		return fmt.Errorf("remove the connection after %q: %w", refusal.Error(), err)
 	}
 	if slices.ContainsFunc(instances, keepsLogins) {
 		return fault.From(refusal).Do("CSM cannot manage the roles of this cluster; `csm bundle create APP --allow-unrevocable` makes a file without a login")

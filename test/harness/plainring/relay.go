@@ -122,7 +122,7 @@ func (r *Relay) copyLate(to net.Conn, from io.Reader) {
 	for p := range pieces {
 		<-time.After(time.Until(p.due))
 		if _, err := to.Write(p.data); err != nil {
-			to.Close() // forward then closes the peer, which ends the reader
+			_ = to.Close() // forward then closes the peer, which ends the reader
 		}
 	}
 }
