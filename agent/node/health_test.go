@@ -65,6 +65,8 @@ func TestHealthTurnsRedInTime(t *testing.T) {
 		{"an agent that does not run", func(*nodestatus.Status) {}, true, 0, nodestatus.Red, "does not run"},
 		{"contested", func(s *nodestatus.Status) { s.Stores[0].State = "contested" }, false, 0, nodestatus.Red, "contested"},
 		{"failed", func(s *nodestatus.Status) { s.Stores[0].State = "failed" }, false, 0, nodestatus.Red, "failed"},
+		{"replaced after a release", func(s *nodestatus.Status) { s.Released, s.Stores[0].State = "moved", "failed" }, false, 0, nodestatus.Green, ""},
+		{"expired after a release", func(s *nodestatus.Status) { s.Released = "moved" }, false, 81 * 24 * time.Hour, nodestatus.Red, "expired"},
 		{"revoked", func(s *nodestatus.Status) { s.Stores[0].Revoked = true }, false, 0, nodestatus.Red, "was revoked"},
 		{"unproven", func(s *nodestatus.Status) { s.Stores[0].State = "installed-unproven" }, false, 0, nodestatus.Yellow, "not proved"},
 		{"held", func(s *nodestatus.Status) { s.Hold = "tea" }, false, 0, nodestatus.Yellow, "tea"},

@@ -173,9 +173,11 @@ func Health(s Status, running bool, now time.Time) (Level, []Note) {
 		add(Yellow, "", "results of changes that no controller has received yet: %d", s.Unreported)
 	}
 	for _, st := range s.Stores {
-		if s.Released == "" { // afterwards, the new owner replaces the stores
-			storeHealth(st, s.Running || s.Starting, now, add)
-		} else if st.Kept != nil {
+		if s.Released != "" {
+			st.State = "" // the new owner may replace the store, so only its dates count
+		}
+		storeHealth(st, s.Running || s.Starting, now, add)
+		if st.Kept != nil && s.Released != "" {
 			add(Yellow, "keep it if that CA may be needed again, with its private key, or remove the folder",
 				"the certificate that store %s had before CSM replaced it is stored in %s", st.Name, st.Kept.Path)
 		}
