@@ -47,6 +47,7 @@ func TestNoPassBeginsUntilTheAdoptionHasEnded(t *testing.T) {
 func TestWhatAStageTurnsOnIsAProtection(t *testing.T) {
 	// The later stages include the first. The other two open nothing when they are lost, and a repair writes them with the logins.
 	without := []string{StageCertificates, StageLocalLogins, tlschange.RestorePort}
+	without = append(without, StageQuorumLogins) // it writes Cassandra's default, and logins-read-one-replica reports its loss
 
 	for _, x := range stages {
 		if x.set != nil && len(x.protections) == 0 && !slices.Contains(without, x.name) {
