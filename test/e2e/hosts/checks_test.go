@@ -193,6 +193,14 @@ func (s *story) checkFindings() error {
 
 	var findings []api.DoctorFinding
 	err := s.read("doctor", &findings)
+	if s.hasOutgrown {
+		all := len(findings)
+		findings = slices.DeleteFunc(findings, func(f api.DoctorFinding) bool { return f.Type == "logins-read-one-replica" })
+		if len(findings) == all {
+			err = errors.Join(err, errors.New("got no finding logins-read-one-replica, want one for the first two nodes"))
+		}
+	}
+
 	for _, f := range findings {
 		isWarning := f.Severity != "info" && strings.Contains(f.Resource, "/clusters/shop")
 		if isWarning && f.Type != unsafeCluster {

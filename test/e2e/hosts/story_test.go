@@ -301,6 +301,7 @@ func (s *story) addNode() {
 	s.awaitText(s.join(h, flags), "next: start Cassandra")
 	s.must(h.Start(s.ctx))
 	s.run("node get shop/" + h.Name() + " --wait-ready")
+	s.hasOutgrown = len(s.cluster.Hosts) == 3 && !slices.Contains(s.want.off, "logins")
 }
 
 func (s *story) renew() {

@@ -42,6 +42,8 @@ type story struct {
 	passwords map[string]string
 	// isSecured is true between the securing and the way back.
 	isSecured bool
+	// hasOutgrown is true once a third node has joined two that were secured with logins. Those two read roles from one replica.
+	hasOutgrown bool
 	// shipped has the configuration of each host before its agent joined.
 	shipped map[*hosts.Host]map[string]file
 }
