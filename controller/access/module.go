@@ -104,12 +104,12 @@ CREATE TABLE person_roles (
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyAdd)
 			state.Handle(r, applyRevoke)
-			state.HandleSince(r, schemaViewers, applyAddPerson)
-			state.HandleSince(r, schemaViewers, applyRenew)
-			state.HandleSince(r, schemaRenewal, applyUse)
+			state.Handle(r, applyAddPerson)
+			state.Handle(r, applyRenew)
+			state.Handle(r, applyUse)
 			handle(r, roleGranted, applyGrant)
 			handle(r, roleRevoked, applyRevokeRole)
-			state.HandleSince(r, SchemaExpiry, applyExpiry)
+			state.Handle(r, applyExpiry)
 			r.Routine(&clusterv1.ExpireRoleBindings{}, &clusterv1.RecordHolderUse{})
 			handle(r, roleSet, applySetRole)
 			handle(r, roleDeleted, applyDeleteRole)
@@ -132,7 +132,7 @@ CREATE TABLE person_roles (
 func handle[C proto.Message](r *state.Registry, t events.Type, apply func(*state.Apply, C) (*clusterv1.Empty, error)) {
 	var kind C
 	r.Audit(kind, t)
-	state.HandleSince(r, SchemaBindings, func(a *state.Apply, c C) (*clusterv1.Empty, error) {
+	state.Handle(r, func(a *state.Apply, c C) (*clusterv1.Empty, error) {
 		reply, err := apply(a, c)
 		if err == nil {
 			a.Routine()

@@ -66,10 +66,10 @@ func Module() state.Module {
 		Alterations: []state.Alteration{{Number: schemaCompleteEvents,
 			Opens: "audit events with the owners of credentials, the names in certificates and the results of failed work"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Tree, grow)
-			state.HandleSince(r, Tree, cosign)
+			state.Handle(r, grow)
+			state.Handle(r, cosign)
 			auditCommands(r)
-			r.CompleteSince(schemaCompleteEvents, nameOwner, nameIssued, nameRevoked, reportFailure)
+			r.Complete(nameOwner, nameIssued, nameRevoked, reportFailure)
 		},
 		TenantData: []state.TenantData{{Tables: "audit_hashes", Readable: "Hashes of audit events",
 			Kept: "proofs of other events need them"}},

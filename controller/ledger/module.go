@@ -29,13 +29,13 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, recorder(guards))
-			r.AllowGroups(Batches, &clusterv1.RecordCertificate{})
+			r.AllowGroups(&clusterv1.RecordCertificate{})
 			state.Handle(r, revoke)
-			state.HandleSince(r, BlockedKeys, revokeBatch)
-			state.HandleSince(r, BlocksByTenant, blockKey)
+			state.Handle(r, revokeBatch)
+			state.Handle(r, blockKey)
 			r.Audit(&clusterv1.BlockKey{}, KeyBlocked)
-			state.HandleSince(r, Inheritance, inherit)
-			state.HandleSince(r, SerialRevocations, revokeSerials)
+			state.Handle(r, inherit)
+			state.Handle(r, revokeSerials)
 			r.Audit(&clusterv1.RevokeSerials{}, SerialRevoked)
 			state.Handle(r, upsertFound)
 		},

@@ -77,12 +77,12 @@ func Module() state.Module {
 			{Number: schemaApprovers, SQL: approverTables,
 				Opens: "two approvers, and approval rules for roles, imported CAs, revocations, nodes and access to data"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, schemaApprovals, applyRules)
-			state.HandleSince(r, schemaApprovals, applyRequest)
-			state.HandleSince(r, schemaApprovals, applyDecision)
-			state.HandleSince(r, schemaApprovals, applyBegin)
-			state.HandleSince(r, schemaApprovals, applyFinish)
-			state.HandleSince(r, schemaApprovals, applyExpiry)
+			state.Handle(r, applyRules)
+			state.Handle(r, applyRequest)
+			state.Handle(r, applyDecision)
+			state.Handle(r, applyBegin)
+			state.Handle(r, applyFinish)
+			state.Handle(r, applyExpiry)
 			r.Audit(&clusterv1.SetApprovalRules{}, eventRules)
 			r.Audit(&clusterv1.RequestApproval{}, eventRequest)
 			r.Audit(&clusterv1.DecideApproval{}, eventDecide)
@@ -91,7 +91,7 @@ func Module() state.Module {
 			r.Routine(&clusterv1.ExpireApprovals{})
 		},
 		TenantData: []state.TenantData{
-			{Tables: "approval_rules.tenant", Since: state.ThoroughDeletion, Readable: "Which actions need an approval"},
+			{Tables: "approval_rules.tenant", Readable: "Which actions need an approval"},
 			{Tables: "approver_counts.tenant", Readable: "Which actions need an approval"},
 			{Tables: "approvals first_approvers", Readable: "Approvals, with the request that waits, its names and the reasons",
 				Kept: "the deletion itself may run under one, and old ones are pruned"},

@@ -33,8 +33,8 @@ func Module(kinds Kinds) state.Module {
 			Opens: "renamed users keep their accounts, leavers are disabled, and accounts can be linked (csm user update --same-person)"},
 			{Number: schemaOrigins, SQL: originsTable, Opens: "join tokens, links and API keys end with the person from whom they come"}},
 		Commands: func(r *state.Registry) { r.OnCreate(kinds.recordCreation) },
-		TenantData: []state.TenantData{{Tables: "credential_makers.name", Since: Schema, Readable: "Which user made which credential"},
-			{Tables: "credential_origins.name", Since: schemaOrigins, Readable: "With which person a credential ends"}},
+		TenantData: []state.TenantData{{Tables: "credential_makers.name", Readable: "Which user made which credential"},
+			{Tables: "credential_origins.name", Readable: "With which person a credential ends"}},
 		SystemTables: "person_links",
 		AccessTables: "person_links",
 	}

@@ -68,10 +68,10 @@ func Module() state.Module {
 			{Number: schemaUpdate, Opens: "changing a tenant's display name (csm tenant update)"},
 		},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, schemaTenants, applyCreate)
-			state.HandleSince(r, schemaTenants, applyQuota)
-			state.HandleSince(r, schemaUpdate, applyUpdate)
-			state.HandleSince(r, schemaTenants, func(a *state.Apply, c *clusterv1.SetTenantState) (*clusterv1.Empty, error) {
+			state.Handle(r, applyCreate)
+			state.Handle(r, applyQuota)
+			state.Handle(r, applyUpdate)
+			state.Handle(r, func(a *state.Apply, c *clusterv1.SetTenantState) (*clusterv1.Empty, error) {
 				return &clusterv1.Empty{}, applyState(a, c)
 			})
 			r.Audit(&clusterv1.CreateTenant{}, eventCreate)
@@ -83,7 +83,7 @@ func Module() state.Module {
 		TenantData: []state.TenantData{
 			{Tables: "tenants", Readable: "The tenant: name, display name, state with its reason, and quota",
 				Kept: "the name is never used again"},
-			{Tables: "tenant_issue_counts.tenant", Since: state.ThoroughDeletion, Readable: "Daily counts of certificates"},
+			{Tables: "tenant_issue_counts.tenant", Readable: "Daily counts of certificates"},
 		},
 		AccessTables: "tenants",
 	}

@@ -54,8 +54,8 @@ func Module() state.Module {
 		Name:       "activity",
 		Migrations: []state.Migration{{Number: Schema, SQL: tables, Opens: "observing which permissions roles use (csm db observe)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, applyObserve)
-			state.HandleSince(r, Schema, applyUsage)
+			state.Handle(r, applyObserve)
+			state.Handle(r, applyUsage)
 			r.Audit(&clusterv1.ObserveUsage{}, eventObserve)
 			r.Routine(&clusterv1.RecordUsage{})
 		},

@@ -109,12 +109,12 @@ func Module() state.Module {
 			{Number: schemaExistingRings, Opens: "adopting and handing back Cassandra roles, their limits, and grants on functions and MBeans"},
 			{Number: schemaPasswordTimes, Opens: "noticing an old password of a Cassandra role also after the role has changed"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, applyConnect)
-			state.HandleSince(r, Schema, applyDisconnect)
-			state.HandleSince(r, Schema, applySurvey)
-			state.HandleSince(r, Schema, applyRoles)
-			state.HandleSince(r, Schema, applyReports)
-			state.HandleSince(r, schemaUpdateRole, applyUpdateRole)
+			state.Handle(r, applyConnect)
+			state.Handle(r, applyDisconnect)
+			state.Handle(r, applySurvey)
+			state.Handle(r, applyRoles)
+			state.Handle(r, applyReports)
+			state.Handle(r, applyUpdateRole)
 			state.HandleSince(r, state.Release13, applyKeepSuperuser)
 			state.HandleSince(r, state.Release13, applyChoices)
 			state.HandleSince(r, state.Release13, applyKnownSuperusers)
@@ -131,11 +131,11 @@ func Module() state.Module {
 		TenantData: []state.TenantData{
 			{Tables: "databases.cluster database_roles.cluster database_uses.cluster",
 				Readable: "Database roles with their holders and grants"},
-			{Tables: "database_former_roles.cluster", Since: schemaFormerRoles, Readable: "Names of CSM's previous database roles"},
-			{Tables: "database_choices.cluster database_reviews.cluster", Since: schemaSecuring, Readable: "Names of chosen database logins"},
-			{Tables: "database_known_superusers.cluster database_old_sessions.cluster", Since: schemaOpenAccess,
+			{Tables: "database_former_roles.cluster", Readable: "Names of CSM's previous database roles"},
+			{Tables: "database_choices.cluster database_reviews.cluster", Readable: "Names of chosen database logins"},
+			{Tables: "database_known_superusers.cluster database_old_sessions.cluster",
 				Readable: "Names of database superusers, and addresses of sessions that must end"},
-			{Tables: "database_superusers.cluster", Since: schemaSecuring, Protected: "Passwords of CSM's database superusers"},
+			{Tables: "database_superusers.cluster", Protected: "Passwords of CSM's database superusers"},
 			{Tables: "databases", Protected: "Database passwords"},
 		},
 		DeleteTenant: refuseLiveRoles, DeleteOrder: 8,

@@ -94,9 +94,9 @@ func Module() state.Module {
 			stored.Handle(r, Schema, dismissed, stored.Deleter[*clusterv1.DismissHolder](Kind))
 			stored.Handle(r, Schema, events.Type{}, applyPrune)
 			r.Routine(&clusterv1.RecordHolder{}, &clusterv1.PruneHolders{})
-			r.CompleteSince(Schema, nameRequester)
+			r.Complete(nameRequester)
 		},
-		TenantData: []state.TenantData{{Tables: "lineages.tenant", Since: Schema,
+		TenantData: []state.TenantData{{Tables: "lineages.tenant",
 			Readable: "Which application certificates are renewals of which, and their requesters"}},
 	})
 }

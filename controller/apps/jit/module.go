@@ -44,7 +44,7 @@ func Module() state.Module {
 		Name:       "jit",
 		Migrations: []state.Migration{{Number: schemaAccessRequests, SQL: tables, Opens: "temporary access to a ring (csm db access)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, schemaAccessRequests, applyRecord)
+			state.Handle(r, applyRecord)
 			r.Audit(&clusterv1.RecordAccessRequest{}, eventGrant)
 		},
 		TenantData: []state.TenantData{{Tables: "access_requests.cluster", Readable: "Requests for temporary access"}},

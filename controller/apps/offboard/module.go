@@ -59,7 +59,7 @@ func Module() state.Module {
 			state.HandleSince(r, state.Release13, applyFinish)
 			r.Routine(&clusterv1.FinishApplicationDeletion{})
 		},
-		TenantData: []state.TenantData{{Tables: "deleted_applications.name", Since: schemaTables,
+		TenantData: []state.TenantData{{Tables: "deleted_applications.name",
 			Readable: "Names of deleted applications, until their certificates are revoked"}},
 		SystemTables: "earlier_leavers",
 	}

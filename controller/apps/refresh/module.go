@@ -16,7 +16,7 @@ import (
 func Module() state.Module {
 	return state.Module{Name: "refresh", Commands: func(r *state.Registry) {
 		r.Audit(&clusterv1.ExtendBundleVersion{}, bundle.Extended)
-		state.HandleSince(r, access.SchemaSelfRenewal, applyExtend)
+		state.Handle(r, applyExtend)
 	}}
 }
 

@@ -73,9 +73,9 @@ func Module() state.Module {
 		Name:       "review",
 		Migrations: []state.Migration{{Number: schemaReviews, SQL: tables, Opens: "access reviews (csm db review)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, schemaReviews, applyStart)
-			state.HandleSince(r, schemaReviews, applyDecide)
-			state.HandleSince(r, schemaReviews, applyClose)
+			state.Handle(r, applyStart)
+			state.Handle(r, applyDecide)
+			state.Handle(r, applyClose)
 			r.Audit(&clusterv1.StartAccessReview{}, eventStart)
 			r.Audit(&clusterv1.DecideAccessReview{}, eventDecide)
 			r.Audit(&clusterv1.CloseAccessReview{}, eventClose)

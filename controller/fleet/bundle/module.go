@@ -94,13 +94,13 @@ func Module(endRole EndRole) state.Module {
 		Alterations: []state.Alteration{{Number: schemaLeaked, Opens: "replacing a leaked bundle without an outage (`csm bundle renew --leaked`)",
 			SQL: `ALTER TABLE bundle_versions ADD COLUMN leaked INTEGER NOT NULL DEFAULT 0`}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, applyBegin)
-			state.HandleSince(r, Schema, applyComplete)
-			state.HandleSince(r, Schema, applyLink)
-			state.HandleSince(r, Schema, applyDownload)
-			state.HandleSince(r, Schema, e.applyRevoke)
-			state.HandleSince(r, Schema, e.applyExpire)
-			state.HandleSince(r, Schema, applyFinish)
+			state.Handle(r, applyBegin)
+			state.Handle(r, applyComplete)
+			state.Handle(r, applyLink)
+			state.Handle(r, applyDownload)
+			state.Handle(r, e.applyRevoke)
+			state.Handle(r, e.applyExpire)
+			state.Handle(r, applyFinish)
 			state.HandleSince(r, state.Release13, applyLeak)
 			r.Audit(&clusterv1.ReportBundleLeak{}, leaked)
 		},

@@ -30,7 +30,7 @@ var NetworkTokenCreated = events.Type{Name: "join-token.create-for-network", Sev
 	Doc: "A join token for the hosts of some networks was created."}
 
 func registerNetworkTokens(r *state.Registry) {
-	state.HandleSince(r, networkTokens.Number, applyCreateNetworkToken)
+	state.Handle(r, applyCreateNetworkToken)
 	r.Audit(&clusterv1.CreateNetworkToken{}, NetworkTokenCreated)
 	state.Describe(r, func(c *clusterv1.CreateNetworkToken, e events.Event) []events.Event {
 		return []events.Event{e.With("networks", strings.Join(c.Networks, ",")).With("domain", c.Domain)}

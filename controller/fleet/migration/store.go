@@ -52,13 +52,13 @@ func Module() state.Module {
 			{Number: schemaOneWatch, Opens: "one quiet period for all canaries, which resume can shorten"},
 			{Number: schemaRacks, Opens: "securing by rack, and restarts beside a node that is down (csm cluster secure --by-rack)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, nodetarget.Since, applyStart)
-			state.HandleSince(r, nodetarget.Since, applyAdvance)
-			state.HandleSince(r, nodetarget.Since, applySet)
-			state.HandleSince(r, schemaSecure, applyRoles)
-			state.HandleSince(r, schemaRacks, applyFailedLogins)
-			state.HandleSince(r, protection.Schema, applyInherit)
-			state.HandleSince(r, protection.Schema, applyTakeOver)
+			state.Handle(r, applyStart)
+			state.Handle(r, applyAdvance)
+			state.Handle(r, applySet)
+			state.Handle(r, applyRoles)
+			state.Handle(r, applyFailedLogins)
+			state.Handle(r, applyInherit)
+			state.Handle(r, applyTakeOver)
 		},
 		TenantData: []state.TenantData{{Tables: "ring_migrations.name migration_members.node migration_targets.node",
 			Readable: "Migrations to mutual TLS, with their reasons"}},

@@ -119,14 +119,14 @@ func Module() state.Module {
 			{Number: SchemaRequests, SQL: requestColumns, Opens: "subjects and added names of signers (csm ca set-signer --subject, --allow-name)"},
 		},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, applySetSigner)
-			state.HandleSince(r, Schema, applySetCluster)
-			state.HandleSince(r, Schema, applyPlace)
-			state.HandleSince(r, Schema, applyAdvance)
-			state.HandleSince(r, Schema, applyComplete)
-			state.HandleSince(r, Schema, applyRetry)
-			state.HandleSince(r, Schema, applyServe)
-			state.HandleSince(r, Schema, applyNoteRevocation)
+			state.Handle(r, applySetSigner)
+			state.Handle(r, applySetCluster)
+			state.Handle(r, applyPlace)
+			state.Handle(r, applyAdvance)
+			state.Handle(r, applyComplete)
+			state.Handle(r, applyRetry)
+			state.Handle(r, applyServe)
+			state.Handle(r, applyNoteRevocation)
 		},
 		TenantData: []state.TenantData{{Tables: "signers.name cluster_signers.cluster signer_orders.cluster",
 			Readable: "Signers of other CAs, and the requests and certificates of nodes that they sign"}},

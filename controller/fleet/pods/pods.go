@@ -29,6 +29,6 @@ func Module() state.Module {
 	return Rules.AddTo(state.Module{Name: "pods", Commands: func(r *state.Registry) {
 		stored.Handle(r, fleet.SchemaPods, events.Type{}, applySetRule)
 		stored.Handle(r, fleet.SchemaPods, events.Type{}, stored.Deleter[*clusterv1.DeletePodRule](Rules))
-		state.HandleSince(r, fleet.SchemaPods, applyJoin)
+		state.Handle(r, applyJoin)
 	}})
 }

@@ -23,11 +23,11 @@ func Module() state.Module {
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "secured clusters that keep their protections (csm protection)"},
 			{Number: schemaAcceptedPorts, Opens: "accepted ports (csm protection accept)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, applyKeep)
-			state.HandleSince(r, Schema, applyLower)
-			state.HandleSince(r, Schema, applyRepair)
-			state.HandleSince(r, Schema, applyProve)
-			state.HandleSince(r, schemaAcceptedPorts, applyAccept)
+			state.Handle(r, applyKeep)
+			state.Handle(r, applyLower)
+			state.Handle(r, applyRepair)
+			state.Handle(r, applyProve)
+			state.Handle(r, applyAccept)
 		},
 		TenantData: []state.TenantData{{Tables: "protections.cluster", Readable: "The protections that clusters must keep and the ports that they accept, with reasons"}},
 	}

@@ -69,12 +69,12 @@ func Module() state.Module {
 		Name:       "push",
 		Migrations: []state.Migration{{Number: record.PushSchema, SQL: schema, Opens: "nodes without an installed agent (csm node push)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, record.PushSchema, setSettings)
-			state.HandleSince(r, record.PushSchema, deleteSettings)
-			state.HandleSince(r, record.PushSchema, setTarget)
-			state.HandleSince(r, record.PushSchema, deleteTarget)
-			state.HandleSince(r, record.PushSchema, requestPush)
-			state.HandleSince(r, record.PushSchema, recordPush)
+			state.Handle(r, setSettings)
+			state.Handle(r, deleteSettings)
+			state.Handle(r, setTarget)
+			state.Handle(r, deleteTarget)
+			state.Handle(r, requestPush)
+			state.Handle(r, recordPush)
 			r.Audit(&clusterv1.SetPushSettings{}, settingsSet)
 			r.Audit(&clusterv1.DeletePushSettings{}, settingsDeleted)
 			r.Audit(&clusterv1.SetPushTarget{}, targetSet)

@@ -61,8 +61,8 @@ func Module() state.Module {
 		Name:       "reopening",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "security events for reopened nodes and released clusters"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, applyRecord)
-			state.HandleSince(r, Schema, applyDismiss)
+			state.Handle(r, applyRecord)
+			state.Handle(r, applyDismiss)
 			r.Audit(&clusterv1.DismissReopenings{}, dismissed)
 		},
 		TenantData: []state.TenantData{{Tables: "reopenings.cluster", Readable: "When nodes ran without required protections"}},

@@ -20,7 +20,7 @@ func Module() state.Module {
 			state.Handle(r, applySet)
 		},
 		TenantData: []state.TenantData{{Tables: "rollouts.name rollout_waves.rollout rollout_stores.rollout",
-			Since: state.ThoroughDeletion, Readable: "Rollouts, with their reasons"}},
+			Readable: "Rollouts, with their reasons"}},
 	}
 }
 

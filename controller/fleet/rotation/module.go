@@ -107,8 +107,8 @@ func (m machine) module() state.Module {
 			r.Audit(&clusterv1.StopEviction{}, EvictionStopped)
 		},
 		TenantData: []state.TenantData{{
-			Tables: "rotations.name rotation_asides.rotation rotation_exceptions.rotation rotation_events.rotation",
-			Since:  state.ThoroughDeletion, Readable: "CA rotations, with their reasons"}},
+			Tables:   "rotations.name rotation_asides.rotation rotation_exceptions.rotation rotation_events.rotation",
+			Readable: "CA rotations, with their reasons"}},
 	}
 }
 

@@ -82,8 +82,8 @@ func Module() state.Module {
 		Migrations: []state.Migration{{Number: schemaForecasts, SQL: schema,
 			Opens: "anomaly detection, trends and the track record of forecasts (csm inventory forecast)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, schemaForecasts, applyRates)
-			state.HandleSince(r, schemaForecasts, applyForecasts)
+			state.Handle(r, applyRates)
+			state.Handle(r, applyForecasts)
 		},
 		TenantData: []state.TenantData{{Tables: "forecast_samples.resource forecast_renewals.store",
 			Readable: "Forecasts and their samples"}},

@@ -130,7 +130,7 @@ func Module() state.Module {
 			stored.Handle(r, schemaUpdates, scanUpdated, updateScan)
 			stored.Handle(r, Schema, scanDeleted, stored.Deleter[*clusterv1.DeleteScan](Scans))
 			stored.Handle(r, schemaMissed, resultsForgotten, forgetEndpoints)
-			state.HandleSince(r, Schema, recordScan)
+			state.Handle(r, recordScan)
 			r.Routine(&clusterv1.RecordScan{})
 		},
 		TenantData: []state.TenantData{{Tables: "scan_ranges.tenant scan_runs scan_endpoints served_certificates served_bodies",

@@ -23,7 +23,7 @@ type BindGuard func(ctx context.Context, q state.Querier, tenant string) error
 // BindModule registers the command that changes the regions of a tenant. It needs Module and the table of members.
 func BindModule(guards ...BindGuard) state.Module {
 	return state.Module{Name: "residency", Commands: func(r *state.Registry) {
-		state.HandleSince(r, SchemaResidency, func(a *state.Apply, c *clusterv1.BindTenant) (*clusterv1.Empty, error) {
+		state.Handle(r, func(a *state.Apply, c *clusterv1.BindTenant) (*clusterv1.Empty, error) {
 			for i := 0; i < len(guards) && len(c.Regions) > 0; i++ {
 				if err := guards[i](a.Context(), a.Querier(), c.Tenant); err != nil {
 					return nil, err

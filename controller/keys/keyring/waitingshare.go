@@ -39,9 +39,9 @@ var (
 )
 
 func registerShares(r *state.Registry) {
-	state.HandleSince(r, schemaShares, storeShare)
+	state.HandleSince(r, state.Release13, storeShare)
 	r.Audit(&clusterv1.StoreRecoveryShare{}, EventShareStored)
-	state.HandleSince(r, schemaShares, confirmShare)
+	state.HandleSince(r, state.Release13, confirmShare)
 	r.Audit(&clusterv1.ConfirmRecoveryShare{}, EventShareReceived)
 }
 

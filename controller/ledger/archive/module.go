@@ -85,18 +85,18 @@ func Module(sources []Source, pruners ...Pruner) state.Module {
 				"certificates and audit events then move to the archive"},
 		},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, func(a *state.Apply, c *clusterv1.CommitSegments) (*clusterv1.Empty, error) {
+			state.Handle(r, func(a *state.Apply, c *clusterv1.CommitSegments) (*clusterv1.Empty, error) {
 				return &clusterv1.Empty{}, commit(a, c, sources)
 			})
-			state.HandleSince(r, Schema, func(a *state.Apply, _ *clusterv1.PruneHistory) (*clusterv1.PrunedHistory, error) {
+			state.Handle(r, func(a *state.Apply, _ *clusterv1.PruneHistory) (*clusterv1.PrunedHistory, error) {
 				return pruneHistory(a, pruners)
 			})
-			state.HandleSince(r, Schema, deleteSegments)
-			state.HandleSince(r, Schema, abandonSegment)
-			state.HandleSince(r, Schema, setRetention)
-			state.HandleSince(r, Schema, placeHold)
-			state.HandleSince(r, Schema, releaseHold)
-			state.HandleSince(r, Schema, report)
+			state.Handle(r, deleteSegments)
+			state.Handle(r, abandonSegment)
+			state.Handle(r, setRetention)
+			state.Handle(r, placeHold)
+			state.Handle(r, releaseHold)
+			state.Handle(r, report)
 			r.Routine(&clusterv1.PruneHistory{}, &clusterv1.ReportArchive{})
 			r.Untracked(&clusterv1.CommitSegments{})
 			r.Audit(&clusterv1.CommitSegments{}, segmentsAdded)

@@ -93,12 +93,12 @@ func Module() state.Module {
 		Alterations: []state.Alteration{{Number: ownCertificates,
 			Opens: "the API port and gateways renew their certificates while the ledger's outbox is full"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, setPhase)
-			state.HandleSince(r, Schema, setLimit)
-			state.HandleSince(r, Schema, acknowledgeCertificates)
-			state.HandleSince(r, Schema, acknowledgeRevocations)
-			state.HandleSince(r, Schema, restoreBodies)
-			state.HandleSince(r, Schema, reportAccess)
+			state.Handle(r, setPhase)
+			state.Handle(r, setLimit)
+			state.Handle(r, acknowledgeCertificates)
+			state.Handle(r, acknowledgeRevocations)
+			state.Handle(r, restoreBodies)
+			state.Handle(r, reportAccess)
 			r.Audit(&clusterv1.SetLedgerPhase{}, phaseSet)
 			r.Routine(&clusterv1.AcknowledgeCertificates{}, &clusterv1.AcknowledgeRevocations{},
 				&clusterv1.RestoreCertificateBodies{}, &clusterv1.ReportLedgerAccess{})

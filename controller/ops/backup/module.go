@@ -64,7 +64,7 @@ func Module() state.Module {
 		Commands: func(r *state.Registry) {
 			state.Handle(r, record)
 			state.Handle(r, forget)
-			state.HandleSince(r, descriptionSchema, describe)
+			state.Handle(r, describe)
 			stored.Handle(r, settingsSchema, SettingsUpdated, applySettings)
 			r.Routine(&clusterv1.DescribeBackup{})
 		},

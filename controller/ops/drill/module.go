@@ -58,10 +58,10 @@ func Module(gates ...Gate) state.Module {
 		Migrations: []state.Migration{{Number: Runs, SQL: schema, Opens: "drills that lose a leader or a region (`csm system drill`)"},
 			{Number: Schedules, SQL: scheduleSchema, Opens: "drills on a schedule (`csm system drill schedule`)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Runs, Gates(gates).start)
-			state.HandleSince(r, Runs, finish)
-			state.HandleSince(r, Runs, mark)
-			state.HandleSince(r, Schedules, applySchedule)
+			state.Handle(r, Gates(gates).start)
+			state.Handle(r, finish)
+			state.Handle(r, mark)
+			state.Handle(r, applySchedule)
 		},
 		SystemTables: "drill_runs drill_marks drill_schedules",
 	}

@@ -90,10 +90,10 @@ CREATE TABLE notification_settings (
 			stored.Handle(r, Schema, channelUpdated, applySet)
 			stored.Handle(r, Schema, channelDeleted, applyDelete)
 			stored.Handle(r, Schema, channelSkipped, applySkip)
-			state.HandleSince(r, schemaDelivery, applyRefusals)
+			state.Handle(r, applyRefusals)
 			r.Routine(&clusterv1.RecordRefusals{})
-			state.HandleSince(r, Schema, applyDelivery)
-			state.HandleSince(r, Schema, applySettings)
+			state.Handle(r, applyDelivery)
+			state.Handle(r, applySettings)
 			r.Audit(&clusterv1.SetNotificationSettings{}, settingsUpdated)
 			r.Routine(&clusterv1.RecordDelivery{}) // an event would have to be delivered, and so on for ever
 		},

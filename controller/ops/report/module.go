@@ -86,8 +86,8 @@ func Module() state.Module {
 			stored.Handle(r, Schema, reportDeleted, applyDelete)
 			stored.Handle(r, Schema, scheduleSaved, applySaveSchedule)
 			stored.Handle(r, Schema, scheduleDeleted, stored.Deleter[*clusterv1.DeleteReportSchedule](Schedules))
-			state.HandleSince(r, Schema, applyAdvance)
-			state.HandleSince(r, Schema, applyFile)
+			state.Handle(r, applyAdvance)
+			state.Handle(r, applyFile)
 			r.Audit(&clusterv1.RecordReportFile{}, fileCreated)
 			r.OnCreate(orphanNamesakes)
 		},

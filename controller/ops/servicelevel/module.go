@@ -48,7 +48,7 @@ func Module() state.Module {
 		Name:         "servicelevel",
 		Redate:       []string{state.Redate("service_level_cursor", "time_ms")},
 		Migrations:   []state.Migration{{Number: schemaServiceLevels, SQL: schema, Opens: "monthly service levels (csm system service-level)"}},
-		Commands:     func(r *state.Registry) { state.HandleSince(r, schemaServiceLevels, measure) },
+		Commands:     func(r *state.Registry) { state.Handle(r, measure) },
 		TenantData:   []state.TenantData{{Tables: "service_levels.cluster", Readable: "Service levels of clusters"}},
 		SystemTables: "service_level_cursor",
 	}

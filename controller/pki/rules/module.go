@@ -57,7 +57,7 @@ func Module() state.Module {
 		Alterations: []state.Alteration{{Number: schemaRegions, Opens: "templates and policies that differ by region"},
 			{Number: schemaWildcards, Opens: "templates that allow wildcards"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, SchemaRules, setRules)
+			state.Handle(r, setRules)
 		},
 		TenantData:   []state.TenantData{{Tables: "rulebooks.tenant rules.tenant", Readable: "Templates and policies, with all versions"}},
 		DeleteTenant: announceDeletion, DeleteOrder: 3,

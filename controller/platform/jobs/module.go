@@ -90,13 +90,13 @@ func Module() state.Module {
 			{Number: Schema, SQL: schema, Opens: "`csm job`, and backups and key rotations that resume on another controller"},
 		},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, start)
-			state.HandleSince(r, Schema, claim)
-			state.HandleSince(r, Schema, update)
-			state.HandleSince(r, Schema, finish)
-			state.HandleSince(r, Schema, cancel)
-			state.HandleSince(r, Schema, retry)
-			state.HandleSince(r, Schema, sweep)
+			state.Handle(r, start)
+			state.Handle(r, claim)
+			state.Handle(r, update)
+			state.Handle(r, finish)
+			state.Handle(r, cancel)
+			state.Handle(r, retry)
+			state.Handle(r, sweep)
 			r.Routine(&clusterv1.ClaimJob{}, &clusterv1.UpdateJob{}, &clusterv1.FinishJob{}, &clusterv1.SweepJobs{})
 			r.Audit(&clusterv1.StartJob{}, jobStarted)
 			r.Audit(&clusterv1.CancelJob{}, jobCancelled)

@@ -10,23 +10,14 @@ import (
 // command is nil if no handler ran. The rules of Handle apply, but it must not write, and an error stops the controller.
 type Completion func(a *Apply, command proto.Message, e events.Event) (events.Event, error)
 
-type completionSince struct {
-	number int
-	run    Completion
-}
-
-// CompleteSince runs completions, in order, once the given migration or alteration is in force.
-func (r *Registry) CompleteSince(number int, all ...Completion) {
-	for _, c := range all {
-		r.completions = append(r.completions, completionSince{number, c})
-	}
-}
+// Complete runs completions on every event, in order.
+func (r *Registry) Complete(all ...Completion) { r.completions = append(r.completions, all...) }
 
 func (r *Registry) complete(a *Apply, e events.Event) (_ events.Event, err error) {
-	e.OnBehalfOf, e.Items = "", nil // earlier releases drop both from a recorded event
-	for _, c := range r.completions {
-		if err == nil && a.InForce(c.number) {
-			e, err = c.run(a, a.command, e)
+	e.OnBehalfOf, e.Items = "", nil // only a completion may set them
+	for _, completion := range r.completions {
+		if e, err = completion(a, a.command, e); err != nil {
+			break
 		}
 	}
 	return e, err

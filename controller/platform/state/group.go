@@ -17,30 +17,23 @@ const MaxGroup = 50
 
 var groupKind = Kind(&clusterv1.RunGroup{})
 
-// AllowGroups lets several commands of one kind share a raft entry once the given migration is in force. They then
+// AllowGroups lets several commands of one kind share a raft entry. They then
 // share Apply.Index, so the handler must also use Apply.Part in every key, and must not call KeepTime. Their events
 // have no values before and after.
-func (r *Registry) AllowGroups(number int, command proto.Message) {
+func (r *Registry) AllowGroups(command proto.Message) {
 	if r.grouped == nil {
-		r.grouped = map[string]int{}
-		HandleSince(r, number, func(*Apply, *clusterv1.RunGroup) (*clusterv1.Empty, error) {
+		r.grouped = map[string]bool{}
+		Handle(r, func(*Apply, *clusterv1.RunGroup) (*clusterv1.Empty, error) {
 			return nil, fault.New(fault.Invalid, "bad-group", "a group of commands cannot be tried") // see performGroup
 		})
 		r.Routine(&clusterv1.RunGroup{})
 	}
-	r.grouped[Kind(command)] = number
+	r.grouped[Kind(command)] = true
 	r.Untracked(command)
 }
 
-// MayGroup reports whether a command can be part of a RunGroup now.
-func (s *Store) MayGroup(command proto.Message) bool {
-	return s.registry.mayGroup(Kind(command), *s.inForce.Load())
-}
-
-func (r *Registry) mayGroup(kind string, in force) bool {
-	number, allowed := r.grouped[kind]
-	return allowed && in.has(number) && in.has(AuditEvents)
-}
+// MayGroup reports whether a command can be part of a RunGroup.
+func (s *Store) MayGroup(command proto.Message) bool { return s.registry.grouped[Kind(command)] }
 
 // EncodePart returns a proposal as an element of RunGroup.Envelopes.
 func EncodePart(p Proposal) ([]byte, error) {
@@ -111,7 +104,7 @@ func (b *batch) partsOf(e *clusterv1.Envelope) ([]*clusterv1.Envelope, *fault.Er
 			return nil, bad()
 		}
 		part.Id, part.Deadline, part.Stamp = e.Id, e.Deadline, e.Stamp
-		if !b.store.registry.mayGroup(part.Kind, b.head.force) || checkBounds(part) != nil {
+		if !b.store.registry.grouped[part.Kind] || checkBounds(part) != nil {
 			return nil, bad()
 		}
 		parts[i] = part

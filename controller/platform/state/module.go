@@ -60,9 +60,9 @@ type Registry struct {
 	// rules says how each kind of command is audited, and tracked which tables give values before and after.
 	rules       map[string]*auditRule
 	tracked     map[string]TrackedTable
-	completions []completionSince
-	// grouped is the migration since which a kind of command may be part of a group.
-	grouped map[string]int
+	completions []Completion
+	// grouped holds the kinds of command that may be part of a group.
+	grouped map[string]bool
 
 	creationChecks []CreationCheck
 	// modules are in the order in which they delete a tenant's data.

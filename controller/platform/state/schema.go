@@ -112,7 +112,7 @@ func (s schema) alteration(number int) *Alteration {
 func plan(modules []Module) (s schema, err error) {
 	s.migrations = slices.Clone(ownMigrations)
 	owner, named := map[int]string{}, map[string]bool{}
-	s.alterations = []Alteration{auditEvents, preconditions, release12, release13}
+	s.alterations = []Alteration{auditEvents, preconditions, {Number: Floor}, release13}
 	for _, number := range s.numbers() {
 		owner[number] = "state"
 	}

@@ -169,9 +169,9 @@ func (s *Store) register() error {
 		}
 	}
 	Handle(&s.registry, s.changeSchema)
-	HandleSince(&s.registry, Finalizing, finalize)
-	HandleSince(&s.registry, AuditEvents, recordEvents)
-	HandleSince(&s.registry, AuditEvents, convertAuditRows)
+	Handle(&s.registry, finalize)
+	Handle(&s.registry, recordEvents)
+	Handle(&s.registry, convertAuditRows)
 	HandleSince(&s.registry, Release13, confirmClock)
 	HandleSince(&s.registry, Release13, func(*Apply, *clusterv1.StepClock) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, nil })
 	s.registry.Audit(&clusterv1.ConfirmClock{}, ClockConfirmed)

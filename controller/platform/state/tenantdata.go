@@ -21,8 +21,6 @@ type TenantData struct {
 	//
 	// A table without a column is emptied by Module.DeleteTenant, unless it is Kept.
 	Tables string
-	// Since is the schema number from which the rows are deleted. Set it when you add the deletion to a released table.
-	Since int
 	// Kept says why the rows outlive their tenant.
 	Kept string
 }
@@ -64,9 +62,6 @@ func (a *Apply) DeleteTenant(tenant string) error {
 }
 
 func (d TenantData) deleteRows(a *Apply, tenant string) (err error) {
-	if d.Since != 0 && !a.InForce(d.Since) {
-		return nil
-	}
 	for entry := range strings.FieldsSeq(d.Tables) {
 		switch table, column, _ := strings.Cut(entry, "."); column {
 		case "":

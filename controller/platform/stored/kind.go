@@ -73,7 +73,7 @@ func (k *Kind[T]) AddTo(m state.Module) state.Module {
 
 // Handle is state.HandleSince for a command that replies Empty. If the command is refused, its audit event has the type refused.
 func Handle[C proto.Message](r *state.Registry, schema int, refused events.Type, apply func(*state.Apply, C) error) {
-	state.HandleSince(r, schema, func(a *state.Apply, c C) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, apply(a, c) })
+	state.Handle(r, func(a *state.Apply, c C) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, apply(a, c) })
 	if refused.Name != "" {
 		var command C
 		r.Audit(command, refused)

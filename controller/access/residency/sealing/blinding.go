@@ -26,7 +26,7 @@ func Module() state.Module {
 		Name:       "sealing",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "issuing for tenants that are bound to regions"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, addBlindingKey)
+			state.Handle(r, addBlindingKey)
 			r.Routine(&clusterv1.AddBlindingKey{})
 		},
 		TenantData: []state.TenantData{{Tables: "blinding_keys",

@@ -62,7 +62,7 @@ func Module() state.Module {
 		Alterations: []state.Alteration{
 			{Number: schemaPurposes, SQL: purposesSchema, Opens: "records of HSMs and Vault that name the CA and the certificate"},
 		},
-		Commands: func(r *state.Registry) { state.HandleSince(r, SchemaRecords, recordUses) },
+		Commands: func(r *state.Registry) { state.Handle(r, recordUses) },
 		TenantData: []state.TenantData{{Tables: "hsm_uses", Readable: "Uses of keys in HSMs and Vault: key, operation and actor",
 			Kept: "old records are pruned"}},
 	}

@@ -23,10 +23,10 @@ func Module(events archive.Source, toCassandra Direction) state.Module {
 		Alterations: []state.Alteration{{Number: archive.LedgerSchema, Opens: "audit events and the archive on Cassandra",
 			SQL: `ALTER TABLE archive_segments ADD COLUMN in_ledger INTEGER NOT NULL DEFAULT 0;`}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, archive.LedgerSchema, func(a *state.Apply, c *clusterv1.CommitLedgerSegments) (*clusterv1.Empty, error) {
+			state.Handle(r, func(a *state.Apply, c *clusterv1.CommitLedgerSegments) (*clusterv1.Empty, error) {
 				return &clusterv1.Empty{}, commit(a, c, events, toCassandra)
 			})
-			state.HandleSince(r, archive.LedgerSchema, func(a *state.Apply, c *clusterv1.RelocateSegments) (*clusterv1.Empty, error) {
+			state.Handle(r, func(a *state.Apply, c *clusterv1.RelocateSegments) (*clusterv1.Empty, error) {
 				return &clusterv1.Empty{}, relocate(a, c.Ids, c.ToLedger, toCassandra)
 			})
 			r.Routine(&clusterv1.CommitLedgerSegments{}, &clusterv1.RelocateSegments{})

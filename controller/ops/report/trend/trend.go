@@ -39,7 +39,7 @@ func Module() state.Module {
 	return state.Module{
 		Name:       "trend",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "daily figures for trends (csm report run posture)"}},
-		Commands:   func(r *state.Registry) { state.HandleSince(r, Schema, applyRecord) },
+		Commands:   func(r *state.Registry) { state.Handle(r, applyRecord) },
 		TenantData: []state.TenantData{{Tables: "daily_figures.tenant", Readable: "Daily figures for trends"}},
 	}
 }

@@ -47,10 +47,10 @@ func Module() state.Module {
 		Redate:     []string{state.Redate("offered_keys", "create_time", "expire_time")},
 		Migrations: []state.Migration{{Number: Offers, SQL: schema, Opens: "private keys that a controller makes and hands out once"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Offers, offerKey)
-			state.HandleSince(r, Offers, takeKey)
-			state.HandleSince(r, Offers, discardKey)
-			state.HandleSince(r, Offers, expireKeys)
+			state.Handle(r, offerKey)
+			state.Handle(r, takeKey)
+			state.Handle(r, discardKey)
+			state.Handle(r, expireKeys)
 		},
 		TenantData: []state.TenantData{{Tables: "offered_keys", Readable: "Who requested a private key, and its hash",
 			Protected: "Private keys that wait for download", Kept: "they expire"}},
