@@ -101,8 +101,10 @@ func (b Base) run(ctx context.Context, recovery *supersession, ready func()) err
 		return err
 	}
 	defer store.Close()
-	if err := (erasure.Eraser{Store: store, DataDir: b.Config.DataDir, Logger: b.Logger}).Erase(ctx); err != nil {
-		b.Logger.Warn("failed to erase unsealed password hashes before the start", "error", err)
+	if !store.IsBelowFloor() {
+		if err := (erasure.Eraser{Store: store, DataDir: b.Config.DataDir, Logger: b.Logger}).Erase(ctx); err != nil {
+			b.Logger.Warn("failed to erase unsealed password hashes before the start", "error", err)
+		}
 	}
 	if ccfg.Listener, err = ports.Listen("listen.cluster", b.Config.Listen.Cluster); err != nil {
 		return err
@@ -115,6 +117,14 @@ func (b Base) run(ctx context.Context, recovery *supersession, ready func()) err
 		return err
 	}
 	defer s.node.Close()
+
+	stopLists := b.serveSavedLists()
+	err = s.node.AwaitConversion(ctx)
+	stopLists()
+	if err != nil {
+		return err
+	}
+
 	if s.Services, err = Wire(b, store, s.node); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -11,8 +12,11 @@ import (
 )
 
 // ConfigCommand returns `config check [FILE]` for a program whose configuration has type T. options returns the
-// configuration's sources; FILE overrides their Path. The exit code is 2 if there are problems.
-func ConfigCommand[T any](defaults func() T, options func(cmd *cobra.Command) config.Options) *cobra.Command {
+// configuration's sources; FILE overrides their Path. The exit code is 2 if there are problems. checks follow
+// T's own, for what its package cannot import.
+func ConfigCommand[T any](defaults func() T, options func(cmd *cobra.Command) config.Options,
+	checks ...func(context.Context, *T, *config.Problems),
+) *cobra.Command {
 	group := &cobra.Command{Use: "config", Short: "Check the configuration, or list its keys"}
 	check := &cobra.Command{
 		Use: "check [FILE]", Short: "Check the configuration file, with the line and remedy of each problem", Args: cobra.MaximumNArgs(1),
@@ -26,6 +30,9 @@ func ConfigCommand[T any](defaults func() T, options func(cmd *cobra.Command) co
 			if c, ok := any(&loaded).(startChecker); ok && err == nil {
 				problems := &config.Problems{Path: o.Path}
 				c.CheckStart(problems, warnings)
+				for _, check := range checks {
+					check(cmd.Context(), &loaded, problems)
+				}
 				err = problems.Err()
 			}
 			return Of(cmd).printCheck(o.Path, err, warnings.List())

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/bootstrap"
 	"github.com/cassandra-security-manager/csm/controller/server/dev"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
@@ -32,7 +33,7 @@ func root() *cobra.Command {
 	r.AddCommand(dev.Command(), initCommand(), joinCommand(), runCommand(), readyCommand(), adminCommand(), unsealCommand(),
 		snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
 		bootstrap.Command(load),
-		cli.ConfigCommand(settings.DefaultConfig, options))
+		cli.ConfigCommand(settings.DefaultConfig, options, server.CheckConversion))
 	spelling.Keep(r)
 	return r
 }

@@ -31,6 +31,9 @@ func (n *Node) HasHistory(through uint64) (bool, error) {
 // DropHistory takes a snapshot, and then deletes the files that HasHistory finds. through must be applied here. A controller
 // that is further behind then gets the snapshot. After an error or a crash, call it again.
 func (n *Node) DropHistory(ctx context.Context, through uint64) error {
+	n.dropping.Lock()
+	defer n.dropping.Unlock()
+
 	// Empty commands end the present segment and begin the next one. So the log keeps the snapshot's last entry, which
 	// raft compares with the leader's.
 	n.log.EndSegment()

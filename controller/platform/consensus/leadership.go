@@ -182,6 +182,9 @@ func (n *Node) followLeadership() {
 func (n *Node) lead(ctx context.Context) {
 	term := n.raft.CurrentTerm()
 	n.cfg.Logger.Info("this controller leads", "term", term)
+	if !n.leadToFloor(ctx) {
+		return
+	}
 	for !n.startTerm(ctx, term) {
 		select {
 		case <-time.After(20 * time.Millisecond):
@@ -205,6 +208,7 @@ func (n *Node) lead(ctx context.Context) {
 		if err := n.reconcile(ctx); err != nil && ctx.Err() == nil {
 			n.cfg.Logger.Warn("failed to update the raft configuration; trying again", "error", err)
 		}
+		n.helpStranded(ctx)
 		n.handOverIfUnfit()
 		n.handOverIfUnreachable()
 		select {

@@ -3,6 +3,7 @@ package consensus
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -53,6 +54,8 @@ type Node struct {
 
 	// proposing limits the bytes of proposals pending here. appending limits those being appended here as leader.
 	proposing, appending *semaphore.Weighted
+	// dropping is held by DropHistory.
+	dropping sync.Mutex
 	// gather batches the entries that this controller appends as leader.
 	gather gather.Batcher
 	// owed is the highest index acknowledged through this controller, which may not be applied here yet.
@@ -136,6 +139,11 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 			n.Close()
 		}
 	}()
+	if bootstrap {
+		if err := plantFirst(cfg, store); err != nil {
+			return nil, fmt.Errorf("begin the log: %w", err)
+		}
+	}
 	if n.log, err = wal.Open(startup.LogDir(cfg.DataDir), raftlog.New(cfg.Logger, "wal")); err != nil {
 		return nil, err
 	}
@@ -153,7 +161,7 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 	n.trans = transport.New(transport.Config{Listener: cfg.Listener, Advertise: cfg.Advertise, Certificate: cfg.Identity.Certificate,
 		Roots: cfg.Identity.Roots, Guard: n.dir, Outsiders: outsiders{n}, Logger: cfg.Logger, Line: cfg.Drill.Line})
 	n.clients.trans = n.trans
-	if err := n.startRaft(snaps, bootstrap); err != nil {
+	if err := n.startRaft(snaps); err != nil {
 		return nil, err
 	}
 	n.started.Store(true)
@@ -166,7 +174,7 @@ func open(ctx context.Context, cfg Config, store *state.Store, bootstrap bool) (
 		return nil, err
 	}
 	for _, loop := range []func(){n.followTable, n.followLeadership, n.probe, n.followTicks, n.watchDisk, n.watchLeader, n.recordMove,
-		n.watchLeaderProcess, n.watchForRecovery} {
+		n.watchLeaderProcess, n.watchForRecovery, n.cutHistory} {
 		n.wg.Add(1)
 		go func() {
 			defer n.wg.Done()
@@ -199,7 +207,7 @@ func (n *Node) checkPrepared(snaps raft.SnapshotStore) error {
 // region waits for the previous round trip.
 const batchesInFlight = 16
 
-func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
+func (n *Node) startRaft(snaps raft.SnapshotStore) error {
 	n.dog = watchdog.New(n.ctx, n.cfg.tuning.stall, n.cfg.StallLimit, n.cfg.Fatal)
 	var logs raft.LogStore = spaceGuard{n.log, n}
 	if n.cfg.tuning.wrapLog != nil {
@@ -218,19 +226,9 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 		Logger: raftlog.New(n.cfg.Logger, "raft-net"), ServerAddressProvider: n, MsgpackUseNewTimeFormat: true})
 	conf := n.cfg.raftConfig(n.leaders.notify)
 	stable := watchdog.Stable{StableStore: n.log, Dog: n.dog}
-	if bootstrap {
-		if err := n.forgetHalfBootstrap(snaps); err != nil {
-			return err
-		}
-		err := raft.BootstrapCluster(conf, cached, stable, snaps, n.net, raft.Configuration{Servers: []raft.Server{
-			{Suffrage: raft.Voter, ID: conf.LocalID, Address: raft.ServerAddress(n.cfg.Advertise)}}})
-		if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
-			return err
-		}
-	}
 	replication := transport.Replication{NetworkTransport: n.net, AskAgain: conf.ElectionTimeout * 2 / 3} // by then the next voter has had its turn; see silence
 	n.acks = transport.NewAcks(transport.NewGate(replication, n.muted, n.follows, n.ctx.Done()))
-	if n.raft, err = raft.NewRaft(conf, watchdog.FSM{Stepping: tracedStore{n.store, n.cfg.Tracer}, Dog: n.dog}, cached,
+	if n.raft, err = raft.NewRaft(conf, watchdog.FSM{Stepping: floorGuard{tracedStore{n.store, n.cfg.Tracer}}, Dog: n.dog}, cached,
 		stable, snaps, n.acks); err != nil {
 		return fault.Wrap(err, fault.Internal, "raft", "raft cannot start")
 	}
@@ -238,18 +236,6 @@ func (n *Node) startRaft(snaps raft.SnapshotStore, bootstrap bool) error {
 	n.leaders.observe(n.ctx, n.raft)
 	n.pilot = n.newAutopilot()
 	return nil
-}
-
-// forgetHalfBootstrap allows a bootstrap to be retried after a crash between raft's two writes (term, first entry).
-func (n *Node) forgetHalfBootstrap(snaps raft.SnapshotStore) error {
-	last, err := n.log.LastIndex()
-	if err != nil || last > 0 {
-		return err
-	}
-	if list, err := snaps.List(); err != nil || len(list) > 0 {
-		return err
-	}
-	return n.log.SetUint64([]byte("CurrentTerm"), 0)
 }
 
 // ServerAddr implements raft.ServerAddressProvider: a member may move; raft's configuration follows later.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -84,6 +85,7 @@ func (n *Node) self() *clusterv1.PingResponse {
 		DiskStalled: n.dog.LastStall().Ongoing()}
 	r.LastLogIndex = n.raft.LastIndex()
 	r.LastLogTerm = n.lastTerm()
+	r.Floor, r.AwaitsState = state.Floor, awaitsState(n.store) // after the log, which follows the state when a snapshot arrives
 	if n.IsLeader() {
 		r.LastContactMs = 0
 	} else if at := n.raft.LastContact(); !at.IsZero() {

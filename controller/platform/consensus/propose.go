@@ -180,6 +180,9 @@ func (n *Node) gaveUp(ctx context.Context, last attempt, maybe bool, e *clusterv
 
 // append stamps the envelope and puts it into our own log, as the leader.
 func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
+	if awaitsState(n.store) {
+		return missed(notApplied, "no-leader", "%s has not converted its state yet", n.cfg.Name)
+	}
 	now := n.cfg.Clock.Now() // read first, so that unfit sees any jump that the reading includes
 	unfit := n.unfit(e.Kind)
 	if unfit != nil && e.Kind != termStart {

@@ -118,12 +118,6 @@ func (n *Node) FinalizeUpgrade(ctx context.Context, actor, reason string) (Upgra
 	if err := n.mayFinalize(ctx, u); err != nil || state.OnlyTries(ctx) {
 		return u, err
 	}
-	if !n.store.InForce(state.Finalizing) {
-		if _, err := n.Propose(ctx,
-			state.Proposal{Command: &clusterv1.ChangeSchema{Number: state.Finalizing}, Actor: actor, Reason: reason}); err != nil {
-			return u, err
-		}
-	}
 	word := &clusterv1.FinalizeUpgrade{}
 	for _, x := range u.Pending {
 		word.Numbers = append(word.Numbers, uint32(x))

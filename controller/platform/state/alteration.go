@@ -34,8 +34,8 @@ type Alteration struct {
 // schemaKind is the only command kind whose content determines whether this binary supports the command.
 var schemaKind = Kind(&clusterv1.ChangeSchema{})
 
-// copyRows is how many rows one command copies or removes. That takes tens of milliseconds.
-const copyRows = 500
+// copyRows is how many rows one command copies or removes by default. That takes tens of milliseconds.
+const copyRows, mostRows = 500, 50_000
 
 // force is the set of migrations and alterations in force. It is immutable, because a batch may be rolled back.
 type force []int
@@ -56,7 +56,7 @@ func (a *Apply) InForce(number int) bool { return a.force.has(number) }
 func (s *Store) InForce(number int) bool { return s.inForce.Load().has(number) }
 
 // InForce reports whether a migration or alteration is in force in the state that q reads. Use it in logic that Apply
-// and readers share. While releases are mixed, every controller follows the rules of the oldest.
+// and readers share. While releases are mixed, every controller follows the rules of the older one.
 func InForce(ctx context.Context, q Querier, number int) (in bool, err error) {
 	s, _ := q.(*session)
 	if s != nil && s.inForce[number] {
@@ -78,7 +78,7 @@ func (s *Store) Pending(ctx context.Context) (pending []int, err error) {
 	err = s.View(ctx, func(ctx context.Context, q Querier) error {
 		done, err := readNumbers(ctx, q,
 			"SELECT number FROM migrations WHERE number NOT IN (SELECT number FROM schema_rebuild) ORDER BY number")
-		pending = slices.DeleteFunc(s.Known(), func(n int) bool { return n == Finalizing || slices.Contains(done, n) })
+		pending = slices.DeleteFunc(s.Known(), func(n int) bool { return slices.Contains(done, n) })
 		return err
 	})
 	return pending, err
@@ -114,7 +114,7 @@ func (u unsound) Unwrap() error { return u.error }
 // changeSchema handles ChangeSchema.
 func (s *Store) changeSchema(a *Apply, c *clusterv1.ChangeSchema) (*clusterv1.SchemaChanged, error) {
 	number := int(c.Number)
-	reply, err := s.advance(a, number, piece(c.Rows))
+	reply, err := s.schema.advanceGate(a, number, piece(c.Rows))
 	if err == nil || errors.As(err, new(*fault.Error)) {
 		return reply, err
 	}
@@ -128,23 +128,40 @@ func piece(rows uint32) int {
 	if rows == 0 {
 		return copyRows
 	}
-	return int(min(rows, 100*copyRows))
+	return int(min(rows, mostRows))
 }
 
-func (s *Store) advance(a *Apply, number, rows int) (*clusterv1.SchemaChanged, error) {
+// advanceGate brings all steps of a release into force in one command. Handlers ask only for Release13, so a step that
+// fills a table must not run before they begin to write it.
+func (s schema) advanceGate(a *Apply, number, rows int) (reply *clusterv1.SchemaChanged, err error) {
+	if number <= Floor || number > Release13 {
+		return s.advance(a, number, rows)
+	}
+	for _, n := range s.numbers() {
+		if n <= Floor || n > Release13 {
+			continue
+		}
+		if reply, err = s.advance(a, n, rows); err != nil || !reply.Done {
+			break
+		}
+	}
+	return reply, err
+}
+
+func (s schema) advance(a *Apply, number, rows int) (*clusterv1.SchemaChanged, error) {
 	r, err := readRebuild(a)
 	if err != nil {
 		return nil, err
 	}
-	alteration := s.schema.alteration(number)
+	alteration := s.alteration(number)
 	switch {
+	case a.force.has(number) && (r == nil || r.number != number):
+		return &clusterv1.SchemaChanged{Done: true}, nil
 	case r != nil && r.number != number:
 		return nil, fault.New(fault.Conflict, "schema-busy", "change %d of the schema is still under way", r.number).
 			Do("wait until it is done")
 	case r != nil:
 		return r.advance(a, rows)
-	case a.force.has(number):
-		return &clusterv1.SchemaChanged{Done: true}, nil
 	}
 	if _, err := a.Exec("INSERT INTO migrations (number) VALUES (?)", number); err != nil {
 		return nil, err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -64,6 +63,9 @@ func (s *Store) ApplySteps(logs []*raft.Log, step func()) []any {
 func (s *Store) applySome(logs []*raft.Log, answers []any) (int, error) {
 	if s.failed != nil {
 		return 0, s.failed
+	}
+	if s.head.isBelowFloor {
+		return 0, s.fail(errBelowFloor)
 	}
 	skip := 0
 	for skip < len(logs) && logs[skip].Index <= s.head.applied {
@@ -258,11 +260,6 @@ func (b *batch) perform(l *raft.Log, e *clusterv1.Envelope) (*clusterv1.Outcome,
 	for _, c := range a.touched {
 		b.wake(c.Resource)
 	}
-	if slices.Contains(a.entering, AuditEvents) {
-		if err := b.beginEvents(); err != nil {
-			return nil, err
-		}
-	}
 	b.head.force = b.head.force.with(a.entering)
 	b.marker = b.marker || (e.Kind == markerKind && refusal == nil)
 	return &clusterv1.Outcome{Reply: reply, Fault: EncodeFault(answer), Index: l.Index, Time: timestamppb.New(a.Now)}, nil
@@ -375,12 +372,8 @@ func (b *batch) wake(resource string) {
 
 // conclude audits a command and adds it to the change feed. It prunes after every pruneEvery commands.
 func (b *batch) conclude(a *Apply, refusal *fault.Error) error {
-	write := b.writeLegacyRow
-	if a.InForce(AuditEvents) {
-		write = b.writeEvents
-		b.feed = appendChanges(b.feed, a.touched)
-	}
-	if err := write(a, refusal); err != nil {
+	b.feed = appendChanges(b.feed, a.touched)
+	if err := b.writeEvents(a, refusal); err != nil {
 		return err
 	}
 	b.head.commands++

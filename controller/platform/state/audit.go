@@ -95,8 +95,7 @@ func typeName(kind string) string {
 
 // trackedTables returns the tables whose rows give a command's event its values before and after.
 func (b *batch) trackedTables(kind string) map[string]TrackedTable {
-	if rule := b.store.registry.rules[kind]; !b.head.force.has(AuditEvents) || rule != nil &&
-		(rule.routine || rule.untracked) {
+	if rule := b.store.registry.rules[kind]; rule != nil && (rule.routine || rule.untracked) {
 		return nil
 	}
 	return b.store.registry.tracked
@@ -211,11 +210,8 @@ func recordEvents(a *Apply, c *clusterv1.RecordEvents) (*clusterv1.Empty, error)
 
 // AppendEvents returns the function through which an events.Recorder writes to the log. Pass the log itself, not the
 // one that rest.Log wraps: an event is no part of a request's idempotent outcome.
-func AppendEvents(s *Store, log Log) events.Append {
+func AppendEvents(log Log) events.Append {
 	return func(ctx context.Context, id string, batch []events.Event) error {
-		if !s.InForce(AuditEvents) { // a leader of an earlier release would not know the command
-			return NotUpgraded("this opens when the upgrade of the controllers is finalized")
-		}
 		c := &clusterv1.RecordEvents{}
 		for _, e := range batch {
 			c.Bodies = append(c.Bodies, e.Encode())

@@ -71,7 +71,7 @@ func (s *Store) startChecksum(index uint64) {
 		return
 	}
 	g := s.current
-	r, _, err := g.pin(context.Background())
+	r, _, err := g.pin(context.Background(), s.schema)
 	if err != nil {
 		c.err = fmt.Errorf("pin the state at %d: %w", index, err)
 		s.sums.end(c)

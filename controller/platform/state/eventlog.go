@@ -12,12 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// AuditEvents is the alteration since which commands leave audit events and a change feed instead of rows in the table
-// audit, and the text of a refusal is no longer replicated.
-const AuditEvents = 940
-
-var auditEvents = Alteration{Number: AuditEvents,
-	Opens: "audit events with denied requests and values before and after", SQL: `
+var auditEvents = Alteration{Number: 940, SQL: `
 CREATE TABLE audit_events (
 	seq INTEGER PRIMARY KEY,
 	revision INTEGER NOT NULL,
@@ -41,13 +36,6 @@ CREATE INDEX revision_times_time ON revision_times (time);
 CREATE TABLE local_changes (idx INTEGER PRIMARY KEY, lines TEXT NOT NULL) STRICT;
 ALTER TABLE outcomes ADD COLUMN local_fault BLOB;
 `}
-
-// beginEvents runs after the last command that left a row in the table audit. Each command has left one, so the rows
-// will fill the positions before the first event exactly.
-func (b *batch) beginEvents() error {
-	b.head.nextEvent = b.head.commands
-	return b.exec("INSERT INTO audit_bounds (id, first, converting) VALUES (1, ?, 1)", b.head.nextEvent)
-}
 
 // writeEvents appends the events of a command.
 func (b *batch) writeEvents(a *Apply, refusal *fault.Error) error {
@@ -103,22 +91,15 @@ func insertEvent(w querier, e events.Event, localMessage string) error {
 }
 
 // EventBounds says which audit events the state holds: those with First <= Seq < Next.
+// Those before First are in the archive.
 type EventBounds struct {
 	First, Next uint64
-	// InForce is false until AuditEvents is in force. There are no events then.
-	InForce bool
-	// Converting means that the positions before First belong to rows of earlier releases, which are still being
-	// converted. Otherwise they belong to events in the archive.
-	Converting bool
 }
 
 // ReadEventBounds returns the bounds of the audit log. A new reader that wants only future events starts at Next.
 func ReadEventBounds(ctx context.Context, q Querier) (b EventBounds, err error) {
-	if b.InForce, err = InForce(ctx, q, AuditEvents); err != nil || !b.InForce {
-		return b, err
-	}
-	err = q.QueryRowContext(ctx, `SELECT first, coalesce((SELECT max(seq) + 1 FROM audit_events), first), converting
-		FROM audit_bounds`).Scan(&b.First, &b.Next, &b.Converting)
+	err = q.QueryRowContext(ctx, `SELECT first, coalesce((SELECT max(seq) + 1 FROM audit_events), first) FROM audit_bounds`).
+		Scan(&b.First, &b.Next)
 	return b, err
 }
 
@@ -127,7 +108,7 @@ func ReadEventBounds(ctx context.Context, q Querier) (b EventBounds, err error) 
 // reason "events-archived".
 func ReadEvents(ctx context.Context, q Querier, from uint64, limit int) ([]events.Event, error) {
 	b, err := ReadEventBounds(ctx, q)
-	if err != nil || !b.InForce {
+	if err != nil {
 		return nil, err
 	}
 	if from < b.First {
@@ -171,7 +152,7 @@ func PruneEvents(a *Apply, below uint64) error {
 	if err != nil {
 		return err
 	}
-	if !b.InForce || b.Converting || below < b.First || below > b.Next {
+	if below < b.First || below > b.Next {
 		return fault.New(fault.Stale, "events-moved", "audit events before %d cannot be pruned: the state holds %d to %d",
 			below, b.First, b.Next)
 	}

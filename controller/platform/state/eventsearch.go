@@ -86,8 +86,8 @@ func termKeys(terms iter.Seq[string]) string {
 const searchEffort = 4096
 
 // SearchEvents returns up to limit events that f selects before position before, newest first. It has then examined all
-// positions from next on. If next is 0, the log holds no more matches. If it is b.First, older ones may be in the archive
-// or in LegacyEvents. The result may be short or empty although more matches follow.
+// positions from next on. If next is 0, the log holds no more matches. If it is b.First, older ones may be in the archive.
+// The result may be short or empty although more matches follow.
 func SearchEvents(ctx context.Context, q Querier, b EventBounds, f events.Filter, before uint64, limit int) (
 	found []events.Event, next uint64, err error,
 ) {

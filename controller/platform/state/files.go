@@ -26,6 +26,8 @@ type FileInfo struct {
 	Applied, AppliedTerm uint64
 	// Clean reports whether the file was closed cleanly. If it was not, Inspect has checked every page.
 	Clean bool
+	// HasFloorRules reports whether the entries after Applied were written under the rules of the floor, or later ones.
+	HasFloorRules bool
 }
 
 const currentFile = "CURRENT"
@@ -168,9 +170,9 @@ func Examine(ctx context.Context, dir string) (info FileInfo, migrations []int, 
 }
 
 func readInfo(ctx context.Context, q Querier) (i FileInfo, err error) {
-	err = q.QueryRowContext(ctx, `SELECT m.cluster_id, l.node_id, m.format, m.applied, m.applied_term, l.clean
-		FROM meta m JOIN local_meta l ON l.id = m.id WHERE m.id = 1`).
-		Scan(&i.ClusterID, &i.NodeID, &i.Format, &i.Applied, &i.AppliedTerm, &i.Clean)
+	err = q.QueryRowContext(ctx, `SELECT m.cluster_id, l.node_id, m.format, m.applied, m.applied_term, l.clean,
+		EXISTS (SELECT 1 FROM migrations WHERE number = ?) FROM meta m JOIN local_meta l ON l.id = m.id WHERE m.id = 1`, Floor).
+		Scan(&i.ClusterID, &i.NodeID, &i.Format, &i.Applied, &i.AppliedTerm, &i.Clean, &i.HasFloorRules)
 	if err != nil {
 		return i, broken(err)
 	}

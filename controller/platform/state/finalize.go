@@ -11,10 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Finalizing is the migration whose table records what administrators have finalized. The first finalization brings it
-// into force, so Pending never lists it.
-const Finalizing = 790
-
+// finalizedSchema records what administrators have finalized.
 const finalizedSchema = "CREATE TABLE finalized_schema (number INTEGER PRIMARY KEY) STRICT"
 
 // UpgradeName is the resource that changes when an upgrade is finalized.
@@ -74,9 +71,6 @@ func noteSince(ctx context.Context, s *session, known schema, now time.Time) err
 		return err
 	}
 	for _, n := range known.numbers() {
-		if n == Finalizing {
-			continue
-		}
 		if _, err := s.ExecContext(ctx,
 			"INSERT INTO local_since (number, since) SELECT ?1, ?2 WHERE ?1 NOT IN (SELECT number FROM migrations) ON CONFLICT DO NOTHING",
 			n, now.UnixMilli()); err != nil {

@@ -91,21 +91,13 @@ func (s *Store) openGeneration(ctx context.Context, number uint64) (*generation,
 		if err := info.belongs(s.opts.ClusterID, s.opts.NodeID); err != nil {
 			return h, err
 		}
-		if err := upgrade(ctx, g.writer, s.schema, s.clock.Now()); err != nil {
-			return h, err
-		}
-		if err := g.writer.openJournal(ctx, s.opts.Modules); err != nil {
+		if err := s.prepare(ctx, g.writer); err != nil {
 			return h, err
 		}
 		if _, err := g.writer.ExecContext(ctx, "UPDATE local_meta SET clean = 0, node_id = ? WHERE id = 1", s.opts.NodeID); err != nil {
 			return h, broken(err)
 		}
-		since, err := readSince(ctx, g.writer)
-		if err != nil {
-			return h, err
-		}
-		s.since.Store(&since)
-		return readHead(ctx, g.writer)
+		return s.schema.readHead(ctx, g.writer)
 	}()
 	if err != nil {
 		g.end()
@@ -114,10 +106,38 @@ func (s *Store) openGeneration(ctx context.Context, number uint64) (*generation,
 	return g, h, nil
 }
 
-func readHead(ctx context.Context, q Querier) (h head, err error) {
+// prepare adds the tables of this program to a file at the floor.
+func (s *Store) prepare(ctx context.Context, w *session) error {
+	isBelow, err := s.schema.isBelowFloor(ctx, w)
+	if err != nil {
+		return broken(err)
+	}
+	if isBelow && !s.opts.MayBeBelowFloor {
+		return errBelowFloor
+	}
+	if isBelow {
+		s.since.Store(new(map[int]time.Time))
+		return nil
+	}
+
+	if err := upgrade(ctx, w, s.schema, s.clock.Now()); err != nil {
+		return err
+	}
+	if err := w.openJournal(ctx, s.opts.Modules); err != nil {
+		return err
+	}
+	since, err := readSince(ctx, w)
+	s.since.Store(&since)
+	return err
+}
+
+func (s schema) readHead(ctx context.Context, q Querier) (h head, err error) {
 	err = q.QueryRowContext(ctx, "SELECT applied, applied_term, clock, commands, changes_after FROM meta WHERE id = 1").
 		Scan(&h.applied, &h.term, &h.clock, &h.commands, &h.changesAfter)
 	if err != nil {
+		return h, err
+	}
+	if h.isBelowFloor, err = s.isBelowFloor(ctx, q); err != nil || h.isBelowFloor {
 		return h, err
 	}
 	if h.force, err = readForce(ctx, q); err != nil {
@@ -219,14 +239,14 @@ func (s *Store) View(ctx context.Context, fn func(ctx context.Context, q Querier
 }
 
 // pin opens a dedicated connection and begins a long-lived read transaction at the last commit.
-func (g *generation) pin(ctx context.Context) (*session, head, error) {
+func (g *generation) pin(ctx context.Context, known schema) (*session, head, error) {
 	r, err := openSession(ctx, g.db, "query_only=1")
 	if err != nil {
 		return nil, head{}, err
 	}
 	if _, err = r.ExecContext(ctx, "BEGIN"); err == nil {
 		var h head
-		if h, err = readHead(ctx, r); err == nil {
+		if h, err = known.readHead(ctx, r); err == nil {
 			g.pinned.Add(1)
 			g.busy.Add(1)
 			return r, h, nil

@@ -94,7 +94,7 @@ func Handle[C proto.Message, R proto.Message](r *Registry, fn func(a *Apply, com
 	}
 }
 
-// HandleSince is like Handle for a command added after the first release. Such a command would stop an older
+// HandleSince is like Handle for a command that the previous release lacks. Such a command would stop an older
 // controller, so the leader refuses it until the given migration or alteration is in force. By then every member
 // supports it.
 func HandleSince[C proto.Message, R proto.Message](r *Registry, number int, fn func(a *Apply, command C) (R, error)) {

@@ -112,7 +112,7 @@ func (b *batch) record(l *raft.Log, e *clusterv1.Envelope, reply []byte, refusal
 		}
 		return b.exec("INSERT INTO kept_counts (actor, count) VALUES (?, 1) ON CONFLICT (actor) DO UPDATE SET count = count + 1", e.Actor)
 	}
-	encoded, worded, err := b.encodeRefusal(refusal)
+	encoded, worded, err := encodeRefusal(refusal)
 	if err != nil {
 		return err
 	}
@@ -133,16 +133,16 @@ func (b *batch) record(l *raft.Log, e *clusterv1.Envelope, reply []byte, refusal
 	return b.exec("UPDATE outcomes SET local_fault = ? WHERE idx = ?", worded, l.Index)
 }
 
-// encodeRefusal returns what the replicated state stores of a refusal, and what only this controller stores. Since
-// AuditEvents the message and the remedy are local, so controllers of two releases may word them differently.
-func (b *batch) encodeRefusal(refusal *fault.Error) (replicated, local []byte, err error) {
+// encodeRefusal returns what the replicated state stores of a refusal, and what only this controller stores. The
+// message and the remedy are local, so controllers of two releases may word them differently.
+func encodeRefusal(refusal *fault.Error) (replicated, local []byte, err error) {
 	if refusal == nil {
 		return nil, nil, nil
 	}
 	marshal := proto.MarshalOptions{Deterministic: true}.Marshal
 	whole, err := marshal(EncodeFault(refusal))
-	if err != nil || !b.head.force.has(AuditEvents) {
-		return whole, nil, err
+	if err != nil {
+		return nil, nil, err
 	}
 	replicated, err = marshal(EncodeFault(&fault.Error{Code: refusal.Code, Reason: refusal.Reason}))
 	return replicated, whole, err

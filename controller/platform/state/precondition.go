@@ -6,11 +6,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Preconditions is the schema since which Apply checks Proposal.Precondition. Earlier releases ignore that field.
-const Preconditions = 9450
-
-var preconditions = Alteration{Number: Preconditions, Opens: "If-Match also holds between concurrent writes"}
-
 // Changed returns the refusal of a write that is based on an outdated read of the named resource.
 func Changed(name string) *fault.Error {
 	return fault.New(fault.Stale, "etag", "%s has changed since you read it", name).Do("read it again, then decide")
@@ -20,17 +15,17 @@ func Changed(name string) *fault.Error {
 // changesAfter are the same on every controller.
 func (b *batch) checkPrecondition(a *Apply) error {
 	p := a.Envelope.Precondition
-	if p == nil || !a.InForce(Preconditions) || !a.InForce(AuditEvents) {
+	if p == nil {
 		return nil
 	}
 	if p.Revision < b.head.changesAfter {
 		return Changed(p.Resource)
 	}
 	feed := feedReader{prefix: p.Resource, since: min(p.Revision, math.MaxInt64), limit: 1}
-	if err := feed.read(a.ctx, b.w, feedQuery, parseFeed); err != nil {
+	if err := feed.read(a.ctx, b.w); err != nil {
 		return err
 	}
-	if feed.add(parseFeed(string(b.feed), 0)); len(feed.changes) > 0 {
+	if feed.add(parseFeed(string(b.feed))); len(feed.changes) > 0 {
 		return Changed(p.Resource)
 	}
 	return nil

@@ -75,12 +75,7 @@ CREATE TABLE kept_counts (
 	actor TEXT PRIMARY KEY,
 	count INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;
-`}, {Number: 3, SQL: rebuildSchema}, {Number: Finalizing, SQL: finalizedSchema}, clockSteps}
-
-// first lists the migrations of the first release. They are in force in every new file, because a joining controller
-// may replay the log from its first entry. Later changes come into force through commands in the log. Never add to this
-// list.
-var first = []int{1, 2, 100, 110, 200, 300, 400, 500, 510, 530, 531, 532, 540, 541, 550, 555, 560, 570, 600, 610, 700, 718, 731}
+`}, {Number: 3, SQL: rebuildSchema}, {Number: 790, SQL: finalizedSchema}, clockSteps}
 
 // schema holds the migrations and alterations in this binary, sorted by number.
 type schema struct {
@@ -112,7 +107,7 @@ func (s schema) alteration(number int) *Alteration {
 func plan(modules []Module) (s schema, err error) {
 	s.migrations = slices.Clone(ownMigrations)
 	owner, named := map[int]string{}, map[string]bool{}
-	s.alterations = []Alteration{auditEvents, preconditions, {Number: Floor}, release13}
+	s.alterations = []Alteration{auditEvents, {Number: 9450}, {Number: Floor}, release13}
 	for _, number := range s.numbers() {
 		owner[number] = "state"
 	}
@@ -150,31 +145,22 @@ func plan(modules []Module) (s schema, err error) {
 	return s, nil
 }
 
-// create writes the first release's schema to an empty file. It uses one transaction, so a crash leaves the file empty
-// or complete. Opening the file adds the later tables.
-func create(ctx context.Context, s *session, migrations []Migration, clusterID, nodeID string) error {
-	if _, err := s.ExecContext(ctx, "BEGIN IMMEDIATE"); err != nil {
-		return err
-	}
-	err := func() error {
-		if err := run(ctx, s, slices.DeleteFunc(slices.Clone(migrations), func(m Migration) bool {
-			return !slices.Contains(first, m.Number)
-		}), "migrations"); err != nil {
+// create writes the floor's schema to an empty file. It uses one transaction, so a crash leaves the file empty or
+// complete. Opening the file adds the later tables.
+func create(ctx context.Context, s *session, known schema, clusterID, nodeID string) error {
+	return s.inTransaction(ctx, func() error {
+		if err := run(ctx, s, known.migrations[:1], "migrations"); err != nil {
 			return err
 		}
 		if _, err := s.ExecContext(ctx, `INSERT INTO meta (id, cluster_id, format, applied, applied_term, clock, commands, changes_after)
 			VALUES (1, ?, ?, 0, 0, 0, 0, 0)`, clusterID, Format); err != nil {
 			return err
 		}
-		_, err := s.ExecContext(ctx, "INSERT INTO local_meta (id, node_id, clean) VALUES (1, ?, 0)", nodeID)
-		return err
-	}()
-	if err != nil {
-		s.ExecContext(ctx, "ROLLBACK")
-		return err
-	}
-	_, err = s.ExecContext(ctx, "COMMIT")
-	return err
+		if _, err := s.ExecContext(ctx, "INSERT INTO local_meta (id, node_id, clean) VALUES (1, ?, 0)", nodeID); err != nil {
+			return err
+		}
+		return known.runToFloor(ctx, s)
+	})
 }
 
 // Numbers returns the sorted numbers of all migrations and alterations of these modules and of the state machine
@@ -222,30 +208,26 @@ func upgrade(ctx context.Context, s *session, known schema, now time.Time) error
 			"a newer csm-controller changed the schema of the state (%v), this one does not know it", newer).
 			Do("start the controller version that made it or a newer one, or remove this controller and let it join again")
 	}
-	if _, err := s.ExecContext(ctx, "BEGIN IMMEDIATE"); err != nil {
-		return err
-	}
-	err = func() error {
-		if _, err := s.ExecContext(ctx, localSchema); err != nil {
-			return err
-		}
-		ahead, err := readNumbers(ctx, s, "SELECT number FROM local_migrations ORDER BY number")
-		if err != nil {
-			return err
-		}
-		if err := run(ctx, s, slices.DeleteFunc(slices.Clone(known.migrations), func(m Migration) bool {
-			return slices.Contains(force, m.Number) || slices.Contains(ahead, m.Number)
-		}), "local_migrations"); err != nil {
+	return s.inTransaction(ctx, func() error {
+		if err := createMissing(ctx, s, known.migrations); err != nil {
 			return err
 		}
 		return noteSince(ctx, s, known, now)
-	}()
-	if err != nil {
-		s.ExecContext(ctx, "ROLLBACK")
+	})
+}
+
+// createMissing runs those of the migrations that have not run on this file, without bringing them into force.
+func createMissing(ctx context.Context, s *session, migrations []Migration) error {
+	if _, err := s.ExecContext(ctx, localSchema); err != nil {
 		return err
 	}
-	_, err = s.ExecContext(ctx, "COMMIT")
-	return err
+	have, err := readNumbers(ctx, s, "SELECT number FROM migrations UNION SELECT number FROM local_migrations")
+	if err != nil {
+		return err
+	}
+
+	missing := slices.DeleteFunc(slices.Clone(migrations), func(m Migration) bool { return slices.Contains(have, m.Number) })
+	return run(ctx, s, missing, "local_migrations")
 }
 
 // run executes migrations and records their numbers in the table named by note.

@@ -58,6 +58,19 @@ func (s *session) QueryRowContext(ctx context.Context, query string, args ...any
 	return row
 }
 
+// inTransaction commits what fn writes, unless it fails.
+func (s *session) inTransaction(ctx context.Context, fn func() error) error {
+	if _, err := s.ExecContext(ctx, "BEGIN IMMEDIATE"); err != nil {
+		return err
+	}
+	if err := fn(); err != nil {
+		_, _ = s.ExecContext(context.WithoutCancel(ctx), "ROLLBACK") // SQLite has often rolled back by itself
+		return err
+	}
+	_, err := s.ExecContext(ctx, "COMMIT")
+	return err
+}
+
 // results are the answers to the queries of one read. A panic may leave some of them open.
 type results struct {
 	sets []*sql.Rows

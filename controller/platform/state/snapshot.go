@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"github.com/hashicorp/raft"
 	sqlite "modernc.org/sqlite"
@@ -37,6 +38,8 @@ type SnapshotInfo struct {
 	Format      int    `json:"format"`
 	Applied     uint64 `json:"applied"`
 	AppliedTerm uint64 `json:"applied_term"`
+	// Floor is that of the program which wrote the snapshot, if the state has reached it. Otherwise it is 0.
+	Floor int `json:"floor,omitempty"`
 	// Size of the SQLite file in bytes.
 	Size int64 `json:"size"`
 }
@@ -92,8 +95,43 @@ func (p *Pinned) Querier() Querier { return p.n.session }
 // Release ends the read transaction. It may be called more than once.
 func (p *Pinned) Release() { p.n.Release() }
 
+// CopyTo writes the state as of the last commit into another state folder.
+func (s *Store) CopyTo(ctx context.Context, dir string) error {
+	pinned, err := s.Pin()
+	if err != nil {
+		return err
+	}
+	defer pinned.Release()
+
+	in, out := io.Pipe()
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	writer.Go(func() {
+		_, err := pinned.Write(out)
+		out.CloseWithError(err)
+	})
+	_, err = RestoreFile(ctx, dir, in)
+	in.CloseWithError(err)
+	return err
+}
+
+// OptionsForCopy returns the options that open what CopyTo has written to dir.
+func (s *Store) OptionsForCopy(dir string) Options {
+	return Options{Dir: dir, ClusterID: s.opts.ClusterID, NodeID: s.opts.NodeID, Modules: s.opts.Modules, Logger: s.log, Checked: true}
+}
+
+// Scratch makes a folder inside the state folder dir. The caller removes it; after a crash, the next Open does.
+func Scratch(dir string) (string, error) { return os.MkdirTemp(dir, scratchPrefix) }
+
+// Scratch makes such a folder beside this state.
+func (s *Store) Scratch() (string, error) { return Scratch(s.opts.Dir) }
+
 func (n *snapshot) info() SnapshotInfo {
-	return SnapshotInfo{ClusterID: n.store.opts.ClusterID, Format: n.format, Applied: n.head.applied, AppliedTerm: n.head.term}
+	info := SnapshotInfo{ClusterID: n.store.opts.ClusterID, Format: n.format, Applied: n.head.applied, AppliedTerm: n.head.term}
+	if !n.head.isBelowFloor {
+		info.Floor = Floor
+	}
+	return info
 }
 
 // pinCurrent begins a long-lived read transaction. The caller must hold s.writing.
@@ -102,7 +140,7 @@ func (s *Store) pinCurrent() (*snapshot, error) {
 		return nil, errClosed
 	}
 	g := s.current
-	r, h, err := g.pin(context.Background())
+	r, h, err := g.pin(context.Background(), s.schema)
 	if err != nil {
 		return nil, fmt.Errorf("pin the state for a snapshot: %w", err)
 	}
@@ -164,7 +202,7 @@ func checkLabel(source any, applied uint64) error {
 }
 
 func (n *snapshot) persist(sink io.Writer) (info SnapshotInfo, err error) {
-	scratch, err := os.MkdirTemp(n.store.opts.Dir, scratchPrefix)
+	scratch, err := n.store.Scratch()
 	if err != nil {
 		return info, fmt.Errorf("snapshot: %w", err)
 	}
@@ -283,6 +321,15 @@ func (n *snapshotReader) copyTo(w io.Writer) error {
 		return badSnapshot(errors.New("its checksum differs"))
 	}
 	return nil
+}
+
+// ReadSnapshotInfo returns the header of a snapshot, without checking its content.
+func ReadSnapshotInfo(r io.Reader) (SnapshotInfo, error) {
+	n, err := openSnapshot(r)
+	if err != nil {
+		return SnapshotInfo{}, err
+	}
+	return n.Info, nil
 }
 
 // VerifySnapshot reads a whole snapshot and returns its header. Any corruption gives the fault snapshot-broken.

@@ -36,6 +36,9 @@ type Options struct {
 	Fatal func(error)
 	// Checked means that the file has just passed Inspect, so Open need not check it again after an unclean stop.
 	Checked bool
+	// MayBeBelowFloor lets Open succeed on a state that needs its conversion. Such a state can be pinned and replaced, and
+	// has the table of members. Open does not change it, and Apply stops at its first entry.
+	MayBeBelowFloor bool
 	// VerifyDerived compares each Derived list with its rows whenever a cached one is used, and panics at a difference. For tests.
 	VerifyDerived bool
 }
@@ -66,6 +69,7 @@ type Store struct {
 	reading              atomic.Pointer[clockReading]
 	// accessChanged is at least the index of the last write to a Module.AccessTables.
 	accessChanged atomic.Uint64
+	belowFloor    atomic.Bool
 	// inForce is the schema that readers see.
 	inForce atomic.Pointer[force]
 	// since maps each change that was not in force when the file was opened to when this controller first knew it.
@@ -103,6 +107,8 @@ type head struct {
 	force force
 	// nextEvent is the position of the next audit event. It follows from the events' tables.
 	nextEvent uint64
+	// isBelowFloor leaves gap, force and nextEvent empty.
+	isBelowFloor bool
 }
 
 // Open opens the state, or makes an empty one. It refuses a file of another cluster, another node, a newer format or
@@ -171,11 +177,11 @@ func (s *Store) register() error {
 	Handle(&s.registry, s.changeSchema)
 	Handle(&s.registry, finalize)
 	Handle(&s.registry, recordEvents)
-	Handle(&s.registry, convertAuditRows)
+	Handle(&s.registry, func(*Apply, *clusterv1.ConvertAuditRows) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, nil }) // in stored logs
 	HandleSince(&s.registry, Release13, confirmClock)
 	HandleSince(&s.registry, Release13, func(*Apply, *clusterv1.StepClock) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, nil })
 	s.registry.Audit(&clusterv1.ConfirmClock{}, ClockConfirmed)
-	s.registry.Routine(&clusterv1.Marker{}, &clusterv1.StepClock{})
+	s.registry.Routine(&clusterv1.Marker{}, &clusterv1.StepClock{}, &clusterv1.ConvertAuditRows{})
 	// Marker and TermStart do nothing by default, but a module may register its own handlers for them.
 	if s.registry.handlers[Kind(&clusterv1.Marker{})] == nil {
 		Handle(&s.registry, func(*Apply, *clusterv1.Marker) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, nil })
@@ -205,7 +211,7 @@ func (s *Store) createFirst(ctx context.Context) (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("make the state file: %w", err)
 	}
-	if err := errors.Join(create(ctx, w, s.schema.migrations, s.opts.ClusterID, s.opts.NodeID), w.Close()); err != nil {
+	if err := errors.Join(create(ctx, w, s.schema, s.opts.ClusterID, s.opts.NodeID), w.Close()); err != nil {
 		return 0, fmt.Errorf("make the state file: %w", err)
 	}
 	return first, setCurrent(s.opts.Dir, first)
@@ -216,6 +222,7 @@ func (s *Store) publish() {
 	s.publishClock()
 	s.appliedTerm.Store(s.head.term)
 	s.inForce.Store(new(s.head.force)) // a copy, because the next batch overwrites head while others read
+	s.belowFloor.Store(s.head.isBelowFloor)
 	s.applied.Store(s.head.applied)
 }
 

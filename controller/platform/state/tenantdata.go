@@ -8,9 +8,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// ThoroughDeletion is the alteration since which the deletion of a tenant also removes its history and its imports.
-const ThoroughDeletion = 9400
-
 // TenantData describes tables that hold data of tenants: who can read it, and what becomes of it when its tenant is deleted.
 type TenantData struct {
 	// Readable describes what every controller and backup holds in readable form, even of a tenant that is bound to regions.

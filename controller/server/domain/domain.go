@@ -90,12 +90,12 @@ type Quorum interface {
 }
 
 // OpenStore opens the replicated state, which must be new or have passed consensus.Prepare. Prepare reads the whole
-// state after an unclean stop, so OpenStore skips that check.
+// state after an unclean stop, so OpenStore skips that check. The state may still need its conversion.
 func OpenStore(ctx context.Context, cfg settings.Config, in datadir.Installation, modules []state.Module, fatal func(error),
 	log *slog.Logger) (*state.Store, error) {
 	return state.Open(ctx, state.Options{
 		Dir: datadir.Dir(cfg.DataDir).Path("state"), ClusterID: in.SystemID, NodeID: in.NodeID,
-		Modules: modules, Logger: log, Fatal: fatal, Checked: true,
+		Modules: modules, Logger: log, Fatal: fatal, Checked: true, MayBeBelowFloor: true,
 	})
 }
 

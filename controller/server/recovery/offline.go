@@ -28,6 +28,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/offline"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
+	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
@@ -167,6 +168,10 @@ func (o OfflineOptions) restore(ctx context.Context, to string, kek *keyring.KEK
 
 // sign opens the copy of the state in dir and issues the certificate.
 func (o OfflineOptions) sign(ctx context.Context, dir string, in datadir.Installation, kek *keyring.KEK, res *OfflineResult) (err error) {
+	if err := conversion.Raise(ctx, dir, server.Modules()); err != nil {
+		return err
+	}
+
 	clock := clockwork.NewRealClock()
 	var broken error
 	store, err := state.Open(ctx, state.Options{Dir: dir, ClusterID: in.SystemID, NodeID: in.NodeID, Modules: server.Modules(),

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"io"
 	"log/slog"
 	"net"
 	"os"
@@ -329,19 +328,7 @@ func (s *survivor) copyState(ctx context.Context) (scratch string, err error) {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	pinned, err := store.Pin()
-	if err != nil {
-		return "", err
-	}
-	defer pinned.Release()
-	in, out := io.Pipe()
-	go func() {
-		_, err := pinned.Write(out)
-		out.CloseWithError(err)
-	}()
-	_, err = state.RestoreFile(ctx, scratch, in)
-	in.CloseWithError(err)
-	return scratch, err
+	return scratch, store.CopyTo(ctx, scratch)
 }
 
 // replay applies the log entries that are not yet in the state, because a majority may have acknowledged some of them.

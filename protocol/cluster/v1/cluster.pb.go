@@ -385,7 +385,11 @@ type PingResponse struct {
 	// What it does for its region; absent from programs that do not tell.
 	Duties *Duties `protobuf:"bytes,780,opt,name=duties,proto3" json:"duties,omitempty"`
 	// A write to its disk has made no progress for some seconds.
-	DiskStalled   bool `protobuf:"varint,1200,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`
+	DiskStalled bool `protobuf:"varint,1200,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`
+	// The schema number below which its program applies nothing; 0 from release 1.2.0.
+	Floor uint32 `protobuf:"varint,1300,opt,name=floor,proto3" json:"floor,omitempty"`
+	// Its state is empty or below the floor, so it applies no entry until it gets a snapshot.
+	AwaitsState   bool `protobuf:"varint,1301,opt,name=awaits_state,json=awaitsState,proto3" json:"awaits_state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -563,6 +567,20 @@ func (x *PingResponse) GetDuties() *Duties {
 func (x *PingResponse) GetDiskStalled() bool {
 	if x != nil {
 		return x.DiskStalled
+	}
+	return false
+}
+
+func (x *PingResponse) GetFloor() uint32 {
+	if x != nil {
+		return x.Floor
+	}
+	return 0
+}
+
+func (x *PingResponse) GetAwaitsState() bool {
+	if x != nil {
+		return x.AwaitsState
 	}
 	return false
 }
@@ -1067,7 +1085,7 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\"0\n" +
 	"\vPingRequest\x12!\n" +
-	"\aaddress\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x85\x02R\aaddress\"\x8b\x06\n" +
+	"\aaddress\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x85\x02R\aaddress\"\xc6\x06\n" +
 	"\fPingResponse\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04name\x12\x16\n" +
 	"\x02id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x02id\x12%\n" +
@@ -1091,7 +1109,11 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\fschema_since\x18\x96\x06 \x01(\v2\x1a.google.protobuf.TimestampR\vschemaSince\x12'\n" +
 	"\x0fdisk_free_bytes\x18\x97\x06 \x01(\x04R\rdiskFreeBytes\x12/\n" +
 	"\x06duties\x18\x8c\x06 \x01(\v2\x16.csm.cluster.v1.DutiesR\x06duties\x12\"\n" +
-	"\fdisk_stalled\x18\xb0\t \x01(\bR\vdiskStalled\"\x0e\n" +
+	"\fdisk_stalled\x18\xb0\t \x01(\bR\vdiskStalled\x12\x15\n" +
+	"\x05floor\x18\x94\n" +
+	" \x01(\rR\x05floor\x12\"\n" +
+	"\fawaits_state\x18\x95\n" +
+	" \x01(\bR\vawaitsState\"\x0e\n" +
 	"\fTicksRequest\"=\n" +
 	"\rTicksResponse\x12\x18\n" +
 	"\aapplied\x18\x01 \x01(\x04R\aapplied\x12\x12\n" +

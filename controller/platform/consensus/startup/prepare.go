@@ -118,6 +118,12 @@ func settle(ctx context.Context, r *Report, d Disk, store *raft.FileSnapshotStor
 		return fault.New(fault.Internal, "snapshot-broken", "the snapshot at %d contains a state at %d", d.Snapshot.Index, info.Applied).
 			Do(wal.Remedy)
 	}
+	// Today's handlers would replay hours of an older release's log, and might refuse what it had acknowledged.
+	if !info.HasFloorRules && d.Last > d.Snapshot.Index {
+		logger.Warn("the snapshot is from an earlier release; waiting for the state of another controller")
+		r.Discarded = true
+		return state.Discard(StateDir(dataDir))
+	}
 	r.Restored, r.Applied = true, info.Applied
 	return nil
 }

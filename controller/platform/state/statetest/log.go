@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
-	"math"
 	"os"
 	"slices"
 	"strconv"
@@ -63,7 +62,7 @@ func NewAt(t testing.TB, start time.Time, modules ...state.Module) *Log {
 	return l
 }
 
-// Released is like New, but only the first release's schema is in force, as in the middle of an upgrade.
+// Released is like New, but only the floor is in force, as in the middle of an upgrade.
 func Released(t testing.TB, modules ...state.Module) *Log {
 	t.Helper()
 	return open(t, t.TempDir(), Start, modules...)
@@ -110,17 +109,11 @@ func (f Folder) Open(t testing.TB, start time.Time, modules ...state.Module) *Lo
 // Upgrade brings the whole schema into force, as a leader does whose members all run this program.
 func (l *Log) Upgrade(t testing.TB) {
 	t.Helper()
-	l.UpgradeTo(t, math.MaxInt)
-}
-
-// UpgradeTo is like Upgrade, but ends with the schema number last.
-func (l *Log) UpgradeTo(t testing.TB, last int) {
-	t.Helper()
 	pending, err := l.Store.Pending(context.Background())
 	if err != nil {
 		t.Fatalf("read the schema: %v", err)
 	}
-	for _, n := range slices.DeleteFunc(pending, func(n int) bool { return n > last }) {
+	for _, n := range pending {
 		if _, err := l.Propose(context.Background(),
 			state.Proposal{Command: &clusterv1.ChangeSchema{Number: uint32(n)}, Actor: "system"}); err != nil {
 			t.Fatalf("change %d of the schema: %v", n, err)
@@ -153,7 +146,7 @@ func (l *Log) Events(t testing.TB) []events.Event {
 
 // Recorder returns a recorder that writes to this log. Call its Flush before Events.
 func (l *Log) Recorder() *events.Recorder {
-	return events.NewRecorder(state.AppendEvents(l.Store, l), l.Clock, slog.New(slog.DiscardHandler))
+	return events.NewRecorder(state.AppendEvents(l), l.Clock, slog.New(slog.DiscardHandler))
 }
 
 // Close closes the state before the test ends, for tests that open hundreds.

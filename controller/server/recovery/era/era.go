@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/stopped"
+	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -94,10 +95,14 @@ func (l *privateLog) Propose(ctx context.Context, p state.Proposal) (state.Resul
 	return state.DecodeOutcome(out, e.Kind)
 }
 
-// Open opens the copy of the state in dir. kek opens the data keys that are wrapped for recipient. New entries get a
+// Open converts and opens the copy of the state in dir. kek opens the data keys that are wrapped for recipient. New entries get a
 // term above both term and the state's own.
 func Open(ctx context.Context, cfg settings.Config, in datadir.Installation, modules []state.Module, dir string, kek *keyring.KEK,
 	recipient string, term uint64, log *slog.Logger) (*Era, error) {
+	if err := conversion.Raise(ctx, dir, modules); err != nil {
+		return nil, err
+	}
+
 	repeater := &ended.Repeater{}
 	modules = append(slices.Clone(modules), repeater.Module())
 	store, err := state.Open(ctx,

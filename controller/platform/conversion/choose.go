@@ -1,0 +1,61 @@
+package conversion
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Voter is what a leader knows of a voter, itself included.
+type Voter struct {
+	Name string
+	// IsSilent leaves the fields below empty.
+	IsSilent bool
+	// IsOlder means that it runs a program of an earlier release. IsAtFloor then has no meaning.
+	IsOlder   bool
+	IsAtFloor bool
+	// Applied is the index of its state, or 0 if it has none.
+	Applied uint64
+}
+
+// Action is what a leader without a state at the floor does next.
+type Action int
+
+// The actions.
+const (
+	// Convert makes the leader convert its own state.
+	Convert Action = iota
+	// HandOver gives the leadership to the named voter.
+	HandOver
+	// AwaitVoter waits for the named voter, whose state may be further.
+	AwaitVoter
+	// GiveUp means that no voter has a state. Today's handlers cannot replay a whole old log faithfully.
+	GiveUp
+)
+
+// Patience is how long a leader waits for a silent voter, before it lets today's handlers apply the tail.
+const Patience = 2 * time.Minute
+
+// Choose decides for the leader self. hasTail says that its log has commands that its state lacks.
+//
+// Each command must meet the rules of the release that acknowledged it, if any controller has applied it under those.
+// So an older program leads while one runs, and afterwards the furthest state is converted.
+func Choose(self Voter, others []Voter, hasTail bool, waited time.Duration) (_ Action, voter string) {
+	if i := slices.IndexFunc(others, func(v Voter) bool { return v.IsOlder || v.IsAtFloor }); i >= 0 {
+		return HandOver, others[i].Name
+	}
+
+	furthest := slices.MaxFunc(append([]Voter{self}, others...), func(a, b Voter) int { return cmp.Compare(a.Applied, b.Applied) })
+	if furthest.Applied > self.Applied {
+		return HandOver, furthest.Name
+	}
+
+	silent := slices.IndexFunc(others, func(v Voter) bool { return v.IsSilent })
+	switch {
+	case self.Applied == 0:
+		return GiveUp, ""
+	case hasTail && silent >= 0 && waited < Patience:
+		return AwaitVoter, others[silent].Name
+	}
+	return Convert, ""
+}
