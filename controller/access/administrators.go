@@ -77,8 +77,7 @@ func administrators(ctx context.Context, q state.Querier, now time.Time) (all []
 }
 
 // CheckAdministratorStays refuses a change after which no administrator could log in. loses reports whether an account
-// loses the role that it has through a subject. Unlike Apply, this check knows which sources are configured, and holds
-// before the upgrade is finalized.
+// loses the role that it has through a subject. Unlike Apply, this check knows which sources are configured.
 func (a *Authorizer) CheckAdministratorStays(ctx context.Context, sources login.Sources, loses func(account, through string) bool) error {
 	configured, err := sources(ctx)
 	if err != nil {
@@ -122,14 +121,11 @@ func lastAdministrator() error {
 }
 
 func hasWorkingAdministrator(a *state.Apply) (bool, error) {
-	if !a.InForce(SchemaExpiry) {
-		return false, nil
-	}
 	all, err := administrators(a.Context(), a.Querier(), a.Now)
 	return len(all) > 0, err
 }
 
-// hasNamedAdministrator is the weaker rule of earlier releases. It still applies while no administrator is known to work.
+// hasNamedAdministrator is a weaker rule, which applies while no administrator is known to work.
 // API keys, trust rules, revoked certificates and disabled users do not count, but any group of a directory does.
 func hasNamedAdministrator(a *state.Apply) (found bool, err error) {
 	disabled, err := login.DisabledSubjects(a)

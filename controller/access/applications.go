@@ -34,12 +34,6 @@ type Application struct {
 // Provisional is the description of an application that securing has registered. Scripts register theirs afterwards, and must not fail.
 const Provisional = "Registered when its cluster was secured"
 
-// SchemaSelfRenewal is the alteration since which applications have SelfRenewal.
-const SchemaSelfRenewal = 9710
-
-// schemaNodeNames adds the column of AllowNodeNames. Changes come into force in the order of their numbers, so state.Release13 implies it.
-const schemaNodeNames = 10240
-
 // ApplicationName returns the full name of an application.
 func ApplicationName(tenant, id string) string {
 	return resource.Tenant(tenant) + "/applications/" + id
@@ -80,12 +74,6 @@ func ReadApplicationAsOf(ctx context.Context, q state.Querier, name string, t ti
 }
 
 func selectApplications(ctx context.Context, q state.Querier, clauses string, args ...any) ([]Application, error) {
-	selfRenewal := "false"
-	if on, err := state.InForce(ctx, q, SchemaSelfRenewal); err != nil {
-		return nil, err
-	} else if on {
-		selfRenewal = "self_renewal"
-	}
 	allowNodeNames := "false"
 	if on, err := state.InForce(ctx, q, state.Release13); err != nil {
 		return nil, err
@@ -99,7 +87,7 @@ func selectApplications(ctx context.Context, q state.Querier, clauses string, ar
 			&a.Revision, &a.SelfRenewal, &a.AllowNodeNames)
 		return a, err
 	}, `SELECT name, description, owners, dns, ips, uris, authority, templates, create_time, update_time, revision,
-		`+selfRenewal+`, `+allowNodeNames+` FROM applications `+clauses, args...)
+		self_renewal, `+allowNodeNames+` FROM applications `+clauses, args...)
 }
 
 // ApplicationNames is like ApplicationsIn, but returns only the full names.
@@ -228,7 +216,7 @@ var tenantApplications = derived.List[Application]{Name: "applications", From: m
 func applySetApplication(a *state.Apply, c *clusterv1.SetApplication) (*clusterv1.Empty, error) {
 	app := Application{Description: c.Description, CreateTime: a.Now, Application: rbac.Application{Name: c.Name,
 		Owners: c.Owners, DNS: c.Dns, IPs: c.Ips, URIs: c.Uris, Authority: c.Authority, Templates: c.Templates}}
-	app.SelfRenewal = c.SelfRenewal && a.InForce(SchemaSelfRenewal)
+	app.SelfRenewal = c.SelfRenewal
 	app.AllowNodeNames = c.AllowNodeNames && a.InForce(state.Release13)
 	if err := checkApplication(&app); err != nil {
 		return nil, err
@@ -296,9 +284,6 @@ func storeApplication(a *state.Apply, old *Application, app Application) error {
 	return err
 }
 
-// schemaApplicationCredentials is the alteration since which an application's credentials are deleted with it.
-const schemaApplicationCredentials = 9523
-
 // ApplicationHook ends what a higher package stores for a deleted application. It runs in Apply.
 type ApplicationHook func(a *state.Apply, app Application) error
 
@@ -317,7 +302,7 @@ func (hooks applicationHooks) applyDelete(a *state.Apply, c *clusterv1.DeleteApp
 	_, err = a.Exec(`DELETE FROM applications WHERE name = ?`, c.Name)
 	changed(a, state.Deleted, applicationDeleted.On(c.Name).Changed(old.values(), nil))
 	for _, forget := range hooks {
-		if err == nil && a.InForce(schemaApplicationCredentials) {
+		if err == nil {
 			err = forget(a, old)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -30,7 +29,7 @@ func (c *interrupting) Now() time.Time {
 
 func TestANewBindingNeverMeetsItsRoleAsItWasBefore(t *testing.T) {
 	const acme, night = "tenants/acme", "tenants/acme/roles/night"
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	clock := &interrupting{Clock: f.log.Clock}
 	f.authorizer = access.NewAuthorizer(f.log.Store, clock, rest.Permissions{"node:get": rest.Readers, "node:renew": rest.Operator})
 
@@ -47,7 +46,7 @@ func TestANewBindingNeverMeetsItsRoleAsItWasBefore(t *testing.T) {
 }
 
 func TestAJobHasNoRightsOnceItsUserIsGone(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	f.run("", grant("user:gone", "viewer", "tenants/acme"))
 
 	_, err := f.authorizer.Reach(t.Context(), &rest.Principal{Subject: "user:gone", Stored: true}, "node:get")
@@ -55,14 +54,14 @@ func TestAJobHasNoRightsOnceItsUserIsGone(t *testing.T) {
 }
 
 func TestAMistypedPermissionIsAnError(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 
 	_, err := f.authorizer.Reach(t.Context(), &rest.Principal{Subject: "user:alice"}, "node:gett")
 	f.want("bad-permission", err)
 }
 
 func TestARefusalSaysWhatTheCallerHas(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	f.run("", grant("user:alice", "viewer", "tenants/acme"))
 
 	for subject, want := range map[string]string{"user:alice": "you have it on tenants/acme", "user:bob": "you have no role"} {

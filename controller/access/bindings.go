@@ -32,8 +32,8 @@ func BindingName(b rbac.Binding) string {
 	return b.Scope + "/roleBindings/" + hex.EncodeToString(sum[:12])
 }
 
-// holderBindings selects the roles that certificate holders had before there were bindings. A holder without a row in
-// person_roles was an administrator.
+// holderBindings selects a binding for each certificate holder of a state without bindings. A holder without a row in
+// person_roles is an administrator there.
 const holderBindings = `SELECT ` + holderSubject + ` AS subject,
 	coalesce(role, 'administrator') AS role, 'system' AS scope, 'upgrade' AS created_by, create_time
 	FROM admins LEFT JOIN person_roles ON person = name`
@@ -44,11 +44,7 @@ func isRevoked(column string) string {
 		AND name = 'system/admins/' || substr(` + column + `, length('certificate:') + 1))`
 }
 
-func bindingsInForce(ctx context.Context, q state.Querier) (bool, error) {
-	return state.InForce(ctx, q, SchemaBindings)
-}
-
-// Bindings returns all bindings. Until the upgrade is finalized, they follow from the certificate holders.
+// Bindings returns all bindings.
 func Bindings(ctx context.Context, q state.Querier) ([]Binding, error) {
 	return selectBindings(ctx, q, `TRUE`)
 }
@@ -69,30 +65,17 @@ func BindingsIn(ctx context.Context, store state.Viewer, tenant, subject string)
 }
 
 func selectBindings(ctx context.Context, q state.Querier, where string, args ...any) ([]Binding, error) {
-	stored, err := bindingsInForce(ctx, q)
-	if err != nil {
-		return nil, err
-	}
-	from, expiry := "role_bindings", "0"
-	if expires, err := state.InForce(ctx, q, SchemaExpiry); err != nil {
-		return nil, err
-	} else if expires && stored {
-		expiry = "expire_time"
-	}
-	if !stored {
-		from = "(" + holderBindings + ")"
-	}
 	return state.Collect(ctx, q, func(r state.Scanner) (b Binding, err error) {
 		err = r.Scan(&b.Subject, &b.Role, &b.Scope, &b.CreatedBy, state.Millis(&b.CreateTime), state.Millis(&b.ExpireTime), &b.Inactive)
 		b.Name = BindingName(b.Binding)
 		return b, err
-	}, `SELECT subject, role, scope, created_by, create_time, `+expiry+`, `+isRevoked("b.subject")+`
-		FROM `+from+` b WHERE `+where+` ORDER BY 1, 2, 3`, args...)
+	}, `SELECT subject, role, scope, created_by, create_time, expire_time, `+isRevoked("b.subject")+`
+		FROM role_bindings b WHERE `+where+` ORDER BY 1, 2, 3`, args...)
 }
 
 func applyGrant(a *state.Apply, c *clusterv1.GrantRole) (*clusterv1.Empty, error) {
 	b := rbac.Binding{Subject: c.Subject, Role: c.Role, Scope: c.Scope}
-	if c.LifetimeMs == 0 || !a.InForce(SchemaExpiry) {
+	if c.LifetimeMs == 0 {
 		return &clusterv1.Empty{}, bind(a, b)
 	}
 	b.ExpireTime = state.Time(a.Now.UnixMilli() + c.LifetimeMs)

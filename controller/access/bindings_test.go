@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -35,8 +36,8 @@ var forgetting = state.Module{Name: "forgetting", Commands: func(r *state.Regist
 	})
 }}
 
-func newFixture(t *testing.T, open func(testing.TB, ...state.Module) *statetest.Log) fixture {
-	log := open(t, access.Module(), login.Module(login.Hooks{}), forgetting)
+func newFixture(t *testing.T) fixture {
+	log := statetest.New(t, access.Module(), person.Module(nil), login.Module(login.Hooks{}), forgetting)
 	catalogue := rest.Permissions{"node:get": rest.Readers, "node:renew": rest.Operator,
 		"certificate:issue": rest.OwningDeveloper}
 	return fixture{t, log, access.New(log.Store, log), access.NewAuthorizer(log.Store, log.Clock, catalogue)}
@@ -72,41 +73,26 @@ func revoke(subject, role, scope string) proto.Message {
 	return &clusterv1.RevokeRole{Subject: subject, Role: role, Scope: scope}
 }
 
-func TestHoldersKeepTheirRightsThroughTheUpgrade(t *testing.T) {
-	f := newFixture(t, statetest.Released)
-	f.run("", &clusterv1.AddAdmin{Name: "ada", CertificateSha256: sum("ada")})
-	f.may(true, "certificate:ada", "node:renew", "system")
-	f.run("", &clusterv1.ChangeSchema{Number: 620})
-	f.run("", &clusterv1.AddAdmin{Name: "gone", CertificateSha256: sum("gone")})
-	f.run("", &clusterv1.RevokeAdmin{Name: "gone"})
+func TestAHolderKeepsItsRoleWithANewCertificate(t *testing.T) {
+	f := newFixture(t)
 	_, err := f.people.AddPerson(t.Context(), "nagios", access.Viewer, leaf("k", "c"), "local")
 	f.want("", err)
-	asReleased := func() {
-		t.Helper()
-		f.may(true, "certificate:ada", "node:renew", "system")
-		f.may(true, "certificate:nagios", "node:get", "system")
-		f.may(false, "certificate:nagios", "node:renew", "tenants/default")
-		f.may(false, "certificate:gone", "node:get", "tenants/default")
-		f.may(false, "certificate:unknown", "node:get", "tenants/default")
-		if a, err := f.people.Admin(t.Context(), "nagios"); err != nil || a.Role != access.Viewer || !a.Renews {
-			t.Fatal(a, err)
-		}
-	}
-	asReleased()
-	f.run("not-upgraded", grant("user:alice", "viewer", "system"))
-	f.want("not-upgraded", f.people.Reissue(t.Context(), "new", leaf("n", "n"), "local"))
 	f.want("", f.people.Reissue(t.Context(), "nagios", leaf("k2", "c2"), "local"))
-	asReleased()
+	f.may(true, "certificate:nagios", "node:get", "system")
+	f.may(false, "certificate:nagios", "node:renew", "tenants/default")
+	if a, err := f.people.Admin(t.Context(), "nagios"); err != nil || a.Role != access.Viewer || !a.Renews {
+		t.Fatal(a, err)
+	}
 
-	f.log.Upgrade(t)
-	f.run("", grant("user:alice", "viewer", "system")) // also reloads the policy from the new table
-	asReleased()
+	f.run("", &clusterv1.AddAdmin{Name: "gone", CertificateSha256: sum("gone")})
+	f.run("", &clusterv1.RevokeAdmin{Name: "gone"})
+	f.may(false, "certificate:gone", "node:get", "tenants/default")
 	f.want("", f.people.Reissue(t.Context(), "gone", leaf("g", "g"), "local"))
 	f.may(true, "certificate:gone", "node:renew", "system")
 }
 
 func TestAHolderWithoutABindingHasNoRights(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	f.want("", f.people.Reissue(t.Context(), "ci", leaf("k", "c"), "local"))
 	f.may(false, "certificate:ci", "node:get", "tenants/default")
 	f.run("", grant("certificate:ci", "operator", "tenants/default"))
@@ -122,7 +108,7 @@ func TestAHolderWithoutABindingHasNoRights(t *testing.T) {
 }
 
 func TestAViewerThatMayChangeSomethingNoLongerRenews(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	_, err := f.people.AddPerson(t.Context(), "nagios", access.Viewer, leaf("k", "c"), "local")
 	f.want("", err)
 	f.run("", grant("group:dbas", "operator", "tenants/default"))
@@ -134,7 +120,7 @@ func TestAViewerThatMayChangeSomethingNoLongerRenews(t *testing.T) {
 }
 
 func TestTheLastAdministratorStays(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	f.run("", &clusterv1.AddAdmin{Name: "ada", CertificateSha256: sum("ada")})
 	f.run("", &clusterv1.AddAdmin{Name: "gone", CertificateSha256: sum("gone")})
 	f.run("", &clusterv1.RevokeAdmin{Name: "gone"})
@@ -156,7 +142,7 @@ func TestTheLastAdministratorStays(t *testing.T) {
 }
 
 func TestACustomRoleStaysInItsTenant(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	const night = "tenants/acme/roles/night"
 	f.run("no-role", grant("user:alice", night, "tenants/acme"))
 	f.run("", &clusterv1.SetRole{Name: night, Permissions: []string{"node:renew"}})
@@ -176,7 +162,7 @@ func TestACustomRoleStaysInItsTenant(t *testing.T) {
 }
 
 func TestANewUserOrTenantOfAnOldNameInheritsNothing(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	const orders = "tenants/acme/applications/orders"
 	f.run("", &clusterv1.SetApplication{Name: orders, Owners: []string{"user:alice", "user:bob"}, Dns: []string{"o.example"}})
 	f.run("name-taken", &clusterv1.SetApplication{Name: "tenants/acme/applications/shop", Dns: []string{"O.example"}})
@@ -202,7 +188,7 @@ func TestANewUserOrTenantOfAnOldNameInheritsNothing(t *testing.T) {
 }
 
 func TestACachedDecisionFollowsEachChange(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	session := &rest.Principal{Subject: "user:alice"}
 	for round := range 20 {
 		for i, change := range []proto.Message{grant("user:alice", "viewer", "system"), revoke("user:alice", "viewer",
@@ -218,7 +204,7 @@ func TestACachedDecisionFollowsEachChange(t *testing.T) {
 }
 
 func TestEachChangeOfRolesIsOneSecurityEvent(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	before := len(f.log.Events(t))
 	f.run("", grant("user:alice", "administrator", "system"))
 	f.run("", grant("user:alice", "administrator", "system"))
@@ -243,7 +229,7 @@ func TestEachChangeOfRolesIsOneSecurityEvent(t *testing.T) {
 }
 
 func TestAGrantDoesNotHideARevocationOrAnExpiry(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	f.may(false, "user:ann", "node:get", "system")
 	f.run("", grant("user:ann", "viewer", "system"))
 	f.may(true, "user:ann", "node:get", "system")
@@ -263,7 +249,7 @@ func TestAGrantDoesNotHideARevocationOrAnExpiry(t *testing.T) {
 }
 
 func TestTheListOfBindingsFollowsEachChange(t *testing.T) {
-	f := newFixture(t, statetest.New)
+	f := newFixture(t)
 	f.want("", f.people.Reissue(t.Context(), "ci", leaf("k", "c"), "local"))
 
 	for _, step := range []struct {

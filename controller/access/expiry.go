@@ -15,9 +15,6 @@ const expired = `(subject, role, scope) IN (SELECT subject, role, scope FROM rol
 
 // setExpiry stores the expiry of an existing binding, and reports whether it differed.
 func setExpiry(a *state.Apply, b rbac.Binding) (bool, error) {
-	if !a.InForce(SchemaExpiry) {
-		return false, nil
-	}
 	n, err := state.Affected(a.Exec(`UPDATE role_bindings SET expire_time = ?1
 		WHERE subject = ?2 AND role = ?3 AND scope = ?4 AND expire_time <> ?1`,
 		max(b.ExpireTime.UnixMilli(), 0), b.Subject, b.Role, b.Scope))
@@ -26,9 +23,6 @@ func setExpiry(a *state.Apply, b rbac.Binding) (bool, error) {
 
 // RemoveExpired deletes expired bindings, which puts their end into the audit log. They give no right even before that.
 func RemoveExpired(ctx context.Context, store *state.Store, log state.Log, now time.Time) error {
-	if !store.InForce(SchemaExpiry) {
-		return nil
-	}
 	due, err := state.Select(ctx, store, state.Text, `SELECT subject FROM role_bindings WHERE `+expired, now.UnixMilli())
 	if len(due) > 0 {
 		_, err = log.Propose(ctx, state.Proposal{Actor: "system", Reason: "expired", Command: &clusterv1.ExpireRoleBindings{}})

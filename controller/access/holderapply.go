@@ -99,7 +99,7 @@ func applyAdd(a *state.Apply, c *clusterv1.AddAdmin) (*clusterv1.Empty, error) {
 // bindHolder makes role the holder's only role. It needs no other administrator to remain, because these commands come
 // from a controller's local socket, which can always create one.
 func bindHolder(a *state.Apply, name, role string, keepRoles bool) error {
-	if keepRoles || !a.InForce(SchemaBindings) {
+	if keepRoles {
 		return nil
 	}
 	subject := rest.CertificateSubject(name)
@@ -119,7 +119,7 @@ func storeHolder(a *state.Apply, name, uid string, sum []byte) error {
 		ON CONFLICT (name) DO UPDATE SET state = excluded.state, certificate_sha256 = excluded.certificate_sha256,
 		update_time = excluded.update_time, revision = excluded.revision`,
 		name, uid, Active, sum, now, now, int64(a.Index))
-	if err == nil && a.InForce(schemaRenewal) {
+	if err == nil {
 		_, err = a.Exec(`DELETE FROM holder_logins WHERE holder = ?`, name)
 	}
 	return err

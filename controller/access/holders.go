@@ -58,7 +58,6 @@ type Admin struct {
 type Reader interface {
 	View(ctx context.Context, read func(ctx context.Context, q state.Querier) error) error
 	Watch(names ...string) *state.Watch
-	InForce(schema int) bool
 }
 
 // People manages the holders of client certificates.
@@ -117,30 +116,20 @@ func (p *People) Reissue(ctx context.Context, name string, leaf *x509.Certificat
 	if err != nil {
 		return err
 	}
-	keep, err := state.Read(ctx, p.read, bindingsInForce) // before, a holder's role cannot differ from its kind of credential
-	if err != nil {
-		return err
-	}
 	certificate, key := sums(leaf)
 	proposal := state.Proposal{Actor: actor,
-		Command: &clusterv1.AddAdmin{Name: name, Uid: uuid.NewString(), CertificateSha256: certificate, KeepRoles: keep}}
+		Command: &clusterv1.AddAdmin{Name: name, Uid: uuid.NewString(), CertificateSha256: certificate, KeepRoles: true}}
 	if old.Key != "" {
 		proposal.Command = &clusterv1.AddPerson{Name: name, Uid: uuid.NewString(), Role: string(Viewer),
-			CertificateSha256: certificate, KeySha256: key, KeepRoles: keep}
+			CertificateSha256: certificate, KeySha256: key, KeepRoles: true}
 	}
 	_, err = p.log.Propose(ctx, proposal)
 	return err
 }
 
-// CheckWithoutRole returns an error unless Reissue would leave the name without a system-wide role. Until bindings are
-// in force, the controllers would make a new name an administrator.
+// CheckWithoutRole returns an error unless Reissue would leave the name without a system-wide role.
 func (p *People) CheckWithoutRole(ctx context.Context, name string) error {
 	return p.read.View(ctx, func(ctx context.Context, q state.Querier) error {
-		if bindings, err := bindingsInForce(ctx, q); err != nil {
-			return err
-		} else if !bindings {
-			return state.NotUpgraded("certificates without a role need a finalized upgrade")
-		}
 		a, err := load(ctx, q, resource.Admin(name))
 		if err == nil && a.Role != None {
 			return fault.New(fault.Conflict, "has-role", "%q has the role %s", name, a.Role.noun()).
@@ -265,12 +254,11 @@ func load(ctx context.Context, q state.Querier, name string) (Admin, error) {
 	return found[0], nil
 }
 
-// These columns compute Admin.Role and Admin.Renews, before and after bindings come into force.
+// roleFromBindings has the columns that compute Admin.Role and Admin.Renews.
 const (
-	roleBeforeBindings = `coalesce(role, 'admin'), key_sha256 IS NOT NULL`
-	holderSubject      = `'certificate:' || substr(name, length('system/admins/') + 1)`
-	ownBindings        = `SELECT 1 FROM role_bindings b WHERE b.subject = ` + holderSubject
-	roleFromBindings   = `CASE WHEN EXISTS (` + ownBindings + ` AND b.scope = 'system' AND b.role = 'administrator') THEN 'admin'
+	holderSubject    = `'certificate:' || substr(name, length('system/admins/') + 1)`
+	ownBindings      = `SELECT 1 FROM role_bindings b WHERE b.subject = ` + holderSubject
+	roleFromBindings = `CASE WHEN EXISTS (` + ownBindings + ` AND b.scope = 'system' AND b.role = 'administrator') THEN 'admin'
 		WHEN EXISTS (` + ownBindings + ` AND b.scope = 'system' AND b.role = 'viewer') THEN 'viewer' ELSE 'none' END,
 		key_sha256 IS NOT NULL AND NOT EXISTS (SELECT 1 FROM role_bindings b WHERE b.role NOT IN ('viewer', 'auditor') AND (
 			b.subject = ` + holderSubject + ` OR
@@ -278,12 +266,6 @@ const (
 )
 
 func selectHolders(ctx context.Context, q state.Querier, clauses string, args ...any) ([]Admin, error) {
-	role := roleBeforeBindings
-	if bindings, err := bindingsInForce(ctx, q); err != nil {
-		return nil, err
-	} else if bindings {
-		role = roleFromBindings
-	}
 	return state.Collect(ctx, q, func(row state.Scanner) (a Admin, err error) {
 		var sum, key []byte
 		var created, updated int64
@@ -292,7 +274,7 @@ func selectHolders(ctx context.Context, q state.Querier, clauses string, args ..
 		a.Certificate, a.Key = hex.EncodeToString(sum), hex.EncodeToString(key)
 		a.CreateTime, a.UpdateTime = time.UnixMilli(created).UTC(), time.UnixMilli(updated).UTC()
 		return a, err
-	}, `SELECT name, uid, state, certificate_sha256, key_sha256, create_time, update_time, revision, `+role+`,
+	}, `SELECT name, uid, state, certificate_sha256, key_sha256, create_time, update_time, revision, `+roleFromBindings+`,
 		coalesce(login_time, update_time), coalesce(use_time, 0)
 		FROM admins LEFT JOIN person_roles ON person = name LEFT JOIN holder_logins ON holder = name `+clauses, args...)
 }

@@ -21,9 +21,7 @@ const usePrecision = time.Hour
 
 // NoteUse remembers that a holder sent a request with a valid certificate.
 func (p *People) NoteUse(name string) {
-	if p.read.InForce(schemaRenewal) {
-		p.used.LoadOrStore(name, true)
-	}
+	p.used.LoadOrStore(name, true)
 }
 
 // FlushUses records the uses that this controller has noted. Every controller calls it regularly.

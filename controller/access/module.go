@@ -8,20 +8,6 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-const (
-	// schemaViewers adds viewers. Until it is in force, every holder is an administrator, because the first release would
-	// let a viewer do everything.
-	schemaViewers = 620
-	// schemaRoleTables creates the tables of bindings, roles, groups and applications.
-	schemaRoleTables = 900
-	// SchemaBindings turns the role of each certificate holder into a binding. From then on, only bindings give rights.
-	SchemaBindings = 901
-	// SchemaExpiry lets bindings expire. From then on, only an administrator who can log in counts as the last one.
-	SchemaExpiry = 9512
-	// schemaRenewal lets every holder renew its certificate, and records when each was last used.
-	schemaRenewal = 9600
-)
-
 const roleTables = `
 CREATE TABLE role_bindings (
 	subject TEXT NOT NULL,
@@ -83,24 +69,21 @@ CREATE TABLE admin_closed_certificates (
 	sha256 BLOB NOT NULL PRIMARY KEY,
 	name TEXT NOT NULL,
 	revision INTEGER NOT NULL
-) STRICT, WITHOUT ROWID;`}, {Number: schemaViewers, Opens: "users who may only read (role viewer)", SQL: `
+) STRICT, WITHOUT ROWID;`}, {Number: 620, SQL: `
 -- Who is here is no administrator. Certificates of the key open, and no others.
 CREATE TABLE person_roles (
 	person TEXT NOT NULL PRIMARY KEY,
 	role TEXT NOT NULL,
 	key_sha256 BLOB NOT NULL
-) STRICT, WITHOUT ROWID;`}, {Number: schemaRoleTables, SQL: roleTables, Opens: "custom roles, groups and applications"},
-			{Number: schemaRenewal, SQL: loginTable, Opens: "csm renews the client certificates of administrators"}},
-		Alterations: []state.Alteration{{Number: SchemaBindings,
-			Opens: "roles on the system, a tenant or a cluster (`csm access grant`)",
-			SQL:   `INSERT INTO role_bindings (subject, role, scope, created_by, create_time) ` + holderBindings},
-			{Number: schemaApplicationCredentials, Opens: "deleting an application deletes its ACME keys, ACME accounts and API keys"},
-			{Number: SchemaSelfRenewal, Opens: "bundles and certificates that renew themselves (`csm app refresh`)",
-				SQL: `ALTER TABLE applications ADD COLUMN self_renewal INTEGER NOT NULL DEFAULT 0`},
-			{Number: schemaNodeNames, Opens: "refusing the names of nodes to applications and ACME accounts (`csm app update --allow-node-names`)",
+) STRICT, WITHOUT ROWID;`}, {Number: 900, SQL: roleTables},
+			{Number: 9600, SQL: loginTable}},
+		Alterations: []state.Alteration{
+			{Number: 901, SQL: `INSERT INTO role_bindings (subject, role, scope, created_by, create_time) ` + holderBindings},
+			{Number: 9523},
+			{Number: 9710, SQL: `ALTER TABLE applications ADD COLUMN self_renewal INTEGER NOT NULL DEFAULT 0`},
+			{Number: 10240, Opens: "refusing the names of nodes to applications and ACME accounts (`csm app update --allow-node-names`)",
 				SQL: `ALTER TABLE applications ADD COLUMN allow_node_names INTEGER NOT NULL DEFAULT 0`},
-			{Number: SchemaExpiry, Opens: "role bindings that expire (`csm access grant --ttl`)",
-				SQL: `ALTER TABLE role_bindings ADD COLUMN expire_time INTEGER NOT NULL DEFAULT 0`}},
+			{Number: 9512, SQL: `ALTER TABLE role_bindings ADD COLUMN expire_time INTEGER NOT NULL DEFAULT 0`}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyAdd)
 			state.Handle(r, applyRevoke)

@@ -23,7 +23,7 @@ type RenewalLimits struct {
 }
 
 // renewUntil returns the last time at which a certificate that expires at notAfter can be renewed. An expired certificate
-// without a recorded use is not renewed, so an upgrade does not revive the files of people who have left.
+// without a recorded use is not renewed, because its holder may have left.
 func (l RenewalLimits) renewUntil(a Admin, notAfter time.Time) time.Time {
 	grace := rest.RenewalGrace
 	if a.UseTime.IsZero() {
@@ -42,7 +42,7 @@ func (p *People) RenewUntil(a Admin, notAfter time.Time) time.Time {
 	switch {
 	case a.Renews:
 		return notAfter.Add(rest.RenewalGrace)
-	case a.Certificate == "" || !p.read.InForce(schemaRenewal):
+	case a.Certificate == "":
 		return time.Time{}
 	}
 	return p.Limits.renewUntil(a, notAfter)
@@ -61,7 +61,7 @@ func (p *People) CheckRenewal(ctx context.Context, who *rest.Principal, now time
 		case now.Before(until):
 			return nil
 		case until.IsZero():
-			why = "that needs a finalized upgrade, and a certificate from `csm-controller admin add`"
+			why = "that needs a certificate from `csm-controller admin add`"
 		default:
 			why = "it has passed login.max_certificate_login, or has expired and was not used within login.disable_unused_after"
 		}
@@ -74,9 +74,7 @@ func (p *People) CheckRenewal(ctx context.Context, who *rest.Principal, now time
 func (p *People) Renewed(ctx context.Context, name string, previous, leaf *x509.Certificate, actor string) error {
 	c := &clusterv1.RenewPerson{Name: name}
 	c.CertificateSha256, c.KeySha256 = sums(leaf)
-	if p.read.InForce(schemaRenewal) {
-		c.PreviousSha256, _ = sums(previous)
-	}
+	c.PreviousSha256, _ = sums(previous)
 	_, err := p.log.Propose(ctx, state.Proposal{Actor: actor, Command: c})
 	return err
 }
@@ -89,7 +87,7 @@ func applyRenew(a *state.Apply, c *clusterv1.RenewPerson) (*clusterv1.Empty, err
 	if err := old.active(); err != nil {
 		return nil, err
 	}
-	anyRole := a.InForce(schemaRenewal) && len(c.PreviousSha256) == sha256.Size && len(c.KeySha256) == sha256.Size
+	anyRole := len(c.PreviousSha256) == sha256.Size && len(c.KeySha256) == sha256.Size
 	sameKey := (old.Renews || anyRole) && old.Key == hex.EncodeToString(c.KeySha256)
 	first := anyRole && old.Key == "" && old.Certificate == hex.EncodeToString(c.PreviousSha256)
 	if !sameKey && !first || len(c.CertificateSha256) != sha256.Size {

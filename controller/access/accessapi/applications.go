@@ -204,11 +204,7 @@ func (s *api) setApplication(ctx context.Context, name string, revision uint64,
 		return nil, err
 	}
 
-	canRenew := s.Env.Store.InForce(access.SchemaSelfRenewal)
-	selfRenewal := *cmp.Or(b.SelfRenewal, &canRenew) // only a new application has no value
-	if selfRenewal && !canRenew {
-		return nil, state.NotUpgraded("self-renewal needs a finalized upgrade")
-	}
+	selfRenewal := b.SelfRenewal == nil || *b.SelfRenewal // only a new application has no value
 	allowNodeNames := b.AllowNodeNames != nil && *b.AllowNodeNames
 	if allowNodeNames && !s.Env.Store.InForce(state.Release13) {
 		return nil, state.NotUpgraded("allowing the names of nodes needs a finalized upgrade")

@@ -9,7 +9,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -183,8 +182,6 @@ func (s *api) setExpiry(ctx context.Context, b *rbac.Binding, text string) (time
 		return 0, err
 	case ttl < time.Second:
 		return 0, fault.New(fault.Invalid, "bad-ttl", "a binding must last at least 1s").Do("leave the lifetime out for no expiry")
-	case !s.Env.Store.InForce(access.SchemaExpiry):
-		return 0, state.NotUpgraded("role bindings can expire once the upgrade of the controllers is finalized")
 	}
 	b.ExpireTime = s.Clock.Now().Add(ttl).UTC()
 	return ttl, s.checkMayEnd(ctx, *b)

@@ -143,12 +143,8 @@ func (s *Approvals) Ask(ctx context.Context, tenant string, r Request, p *plan.P
 
 // Decide sets an approval to Approved, Denied or Cancelled. Only the requester can cancel, and only others can do the rest.
 func (s *Approvals) Decide(ctx context.Context, name string, to State, reason, subject, actor string) error {
-	key, err := s.personOf(ctx, name, subject)
-	if err != nil {
-		return err
-	}
-	_, err = s.log.Propose(ctx, state.Proposal{Actor: actor, Tenant: tenantOf(name), Reason: reason,
-		Command: &clusterv1.DecideApproval{Name: name, State: string(to), Subject: subject, Person: key}})
+	_, err := s.log.Propose(ctx, state.Proposal{Actor: actor, Tenant: tenantOf(name), Reason: reason,
+		Command: &clusterv1.DecideApproval{Name: name, State: string(to), Subject: subject, Person: Person(subject)}})
 	return err
 }
 

@@ -8,9 +8,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// schemaApprovers opens rules with two approvers, and those for laterActions.
-const schemaApprovers = 9501
-
 const approverTables = `
 CREATE TABLE approver_counts (
   tenant TEXT PRIMARY KEY,
@@ -44,9 +41,6 @@ func countApprover(a *state.Apply, x Approval, c *clusterv1.DecideApproval, rule
 
 // checkDistinct refuses an approved request if two of its accounts have been linked since they took part.
 func checkDistinct(a *state.Apply, x Approval) error {
-	if !a.InForce(person.Schema) {
-		return nil
-	}
 	pairs := [][2]string{{x.Requester, x.Decider}}
 	if x.FirstApprover != "" {
 		pairs = append(pairs, [2]string{x.Requester, x.FirstApprover})

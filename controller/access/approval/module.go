@@ -13,8 +13,6 @@ import (
 )
 
 const (
-	schemaApprovals = 915
-
 	// rulesChanged is signalled whenever the rules of any tenant change.
 	rulesChanged = "system/approvalRules"
 
@@ -73,9 +71,7 @@ func Module() state.Module {
 		Name: "approval",
 		Redate: []string{`UPDATE approvals SET expire_ms = expire_ms - max(create_ms, decide_ms) + ?1,
 			create_ms = min(create_ms, ?1), decide_ms = min(decide_ms, ?1) WHERE max(create_ms, decide_ms) > ?1`},
-		Migrations: []state.Migration{{Number: schemaApprovals, SQL: tables, Opens: "approvals by a second person"},
-			{Number: schemaApprovers, SQL: approverTables,
-				Opens: "two approvers, and approval rules for roles, imported CAs, revocations, nodes and access to data"}},
+		Migrations: []state.Migration{{Number: 915, SQL: tables}, {Number: 9501, SQL: approverTables}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyRules)
 			state.Handle(r, applyRequest)

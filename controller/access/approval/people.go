@@ -24,9 +24,6 @@ var Holding = person.Holding{
 		return err
 	},
 	Describe: func(ctx context.Context, q state.Querier, subject, _ string) ([]string, error) {
-		if inForce, err := state.InForce(ctx, q, person.Schema); !inForce {
-			return nil, err
-		}
 		open, err := dependingOn(ctx, q, subject)
 		var lines []string
 		for _, x := range open {
@@ -40,17 +37,4 @@ var Holding = person.Holding{
 func dependingOn(ctx context.Context, q state.Querier, subject string) ([]Approval, error) {
 	return state.Collect(ctx, q, scanApproval, selectApprovals+`WHERE ?2 IN (requester, decider, first_subject)
 		AND state IN ('pending', 'approved') ORDER BY seq`, 0, subject)
-}
-
-// personOf returns the key under which a subject decides on an approval. Another account of the requester gets the
-// requester's key, so that controllers of earlier releases refuse it too.
-func (s *Approvals) personOf(ctx context.Context, name, subject string) (string, error) {
-	x, err := s.Get(ctx, name)
-	if err != nil {
-		return "", err
-	}
-	if same, err := person.KnownSame(ctx, s.store, subject, x.Requester); err != nil || same {
-		return x.person, err
-	}
-	return Person(subject), nil
 }

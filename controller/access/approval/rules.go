@@ -14,11 +14,8 @@ import (
 )
 
 // Actions are the actions that rules can name.
-var Actions = slices.Concat([]string{plan.ChangePolicy, plan.ExportKey, plan.Remediate, plan.RetireRoot, plan.Shred, plan.SignCA},
-	laterActions)
-
-// laterActions wait for schemaApprovers, because controllers of earlier releases would ignore a rule for them.
-var laterActions = []string{plan.AddNode, plan.GrantRole, plan.ImportCA, plan.ReachData, plan.Revoke}
+var Actions = []string{plan.ChangePolicy, plan.ExportKey, plan.Remediate, plan.RetireRoot, plan.Shred, plan.SignCA,
+	plan.AddNode, plan.GrantRole, plan.ImportCA, plan.ReachData, plan.Revoke}
 
 // AllTemplates in Rules.Templates matches every template, also those that are created later.
 const AllTemplates = "*"
@@ -109,12 +106,6 @@ func (s *Approvals) SetRules(ctx context.Context, tenant string, r Rules, approv
 	if err != nil {
 		return err
 	}
-	if !s.store.InForce(schemaApprovers) {
-		if r.Approvers > 1 || slices.ContainsFunc(laterActions, r.MayRequire) {
-			return state.NotUpgraded("these approval rules work when the upgrade is finalized")
-		}
-		r.Approvers = 0
-	}
 	_, err = s.log.Propose(ctx, state.Proposal{Actor: actor, Tenant: tenant, Command: &clusterv1.SetApprovalRules{Tenant: tenant,
 		Actions: r.Actions, Templates: r.Templates, ExpireAfterMs: r.ExpireAfter.Milliseconds(), Approval: approval,
 		Approvers: uint32(r.Approvers)}})
@@ -169,7 +160,7 @@ func applyRules(a *state.Apply, c *clusterv1.SetApprovalRules) (*clusterv1.Empty
 		return nil, err
 	}
 	next := Rules{Actions: c.Actions, Templates: c.Templates, ExpireAfter: time.Duration(c.ExpireAfterMs) * time.Millisecond}
-	if next.Approvers = old.Approvers; c.Approvers > 0 && a.InForce(schemaApprovers) {
+	if next.Approvers = old.Approvers; c.Approvers > 0 {
 		next.Approvers = int(c.Approvers)
 	}
 	// The REST layer has judged the request by rules that another request may have tightened since.

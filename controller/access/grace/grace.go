@@ -114,7 +114,7 @@ func (g *Grace) Open() bool {
 	return a.open
 }
 
-// Module returns this package's tables and commands for the state machine (migrations 610 to 619).
+// Module returns this package's tables and commands for the state machine.
 func Module() state.Module {
 	return state.Module{
 		Name: "grace",

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -166,7 +165,7 @@ func (s *Service) DeleteAPIKey(ctx context.Context, id string, keepMade bool, ac
 // FlushKeyUses records in one command which API keys this controller has seen. Every controller calls it regularly.
 func (s *Service) FlushKeyUses(ctx context.Context) error {
 	const maxBatch = 1000
-	c := &clusterv1.RecordAPIKeyUse{Renew: s.renewsKeys()}
+	c := &clusterv1.RecordAPIKeyUse{Renew: s.config.RenewsKeys()}
 	s.keyUses.Range(func(id, _ any) bool {
 		c.Ids = append(c.Ids, id.(string))
 		return len(c.Ids) < maxBatch
@@ -205,7 +204,7 @@ func applyCreateAPIKey(a *state.Apply, c *clusterv1.CreateAPIKey) (*clusterv1.Em
 		return nil, err
 	}
 
-	if c.Renews && a.InForce(schemaRenewingKeys) {
+	if c.Renews {
 		_, err = a.Exec(`INSERT INTO login_renewing_keys VALUES (?, ?)`, c.Id, c.LifetimeMs)
 	}
 	a.Touch(state.Created, APIKeyPrefix+c.Id)
@@ -241,12 +240,10 @@ func (hooks Hooks) deleteAPIKeys(a *state.Apply, where string, args ...any) erro
 	}
 
 	for _, id := range ids {
-		if a.InForce(schemaRenewingKeys) {
-			if _, err := a.Exec(`DELETE FROM login_renewing_keys WHERE id = ?`, id); err != nil {
-				return err
-			}
+		if _, err := a.Exec(`DELETE FROM login_renewing_keys WHERE id = ?`, id); err != nil {
+			return err
 		}
-		if hooks.Forget != nil && a.InForce(person.Schema) {
+		if hooks.Forget != nil {
 			if err := hooks.Forget(a, rest.APIKeySubject(id)); err != nil {
 				return err
 			}

@@ -128,30 +128,26 @@ func TestUseExtendsAGatewaysKeyUnlessKeysAreShortened(t *testing.T) {
 	}
 }
 
-func TestKeysRenewAndAreForgottenOnlyAfterTheUpgrade(t *testing.T) {
+func TestADeletedKeyIsForgotten(t *testing.T) {
 	var forgotten []string
 	modules := logintest.Modules()
 	modules[len(modules)-1] = login.Module(login.Hooks{Forget: func(_ *state.Apply, subject string) error {
 		forgotten = append(forgotten, subject)
 		return nil
 	}})
-	log := statetest.Released(t, modules...)
-	log.UpgradeTo(t, 9500)
+	log := statetest.New(t, modules...)
 	f := &fixture{Fixture: logintest.On(t, log), t: t, ctx: t.Context()}
 	f.ok(f.CreateUser(f.ctx, login.NewUser{Username: "ada"}, admin))
 
-	for _, id := range []string{"early", "late"} {
-		log.Must(t, &clusterv1.CreateAPIKey{Id: id, User: "ada", Sha256: []byte(id), LifetimeMs: 1000, Renews: true})
-		k, err := f.APIKey(f.ctx, id)
-		f.ok(err)
-		if got, want := k.Renews, id == "late"; got != want {
-			t.Errorf("%s renews: got %t, want %t", id, got, want)
-		}
-		f.ok(f.DeleteAPIKey(f.ctx, id, false, admin))
-		log.Upgrade(t)
+	log.Must(t, &clusterv1.CreateAPIKey{Id: "k1", User: "ada", Sha256: []byte("k1"), LifetimeMs: 1000, Renews: true})
+	k, err := f.APIKey(f.ctx, "k1")
+	f.ok(err)
+	if !k.Renews {
+		t.Error("got a key that does not renew, want one that does")
 	}
+	f.ok(f.DeleteAPIKey(f.ctx, "k1", false, admin))
 
-	if want := []string{"apikey:late"}; !slices.Equal(forgotten, want) {
+	if want := []string{"apikey:k1"}; !slices.Equal(forgotten, want) {
 		t.Errorf("got the roles of %q removed, want those of %q", forgotten, want)
 	}
 	if got := f.query(`SELECT id FROM login_renewing_keys`); got != "" {
@@ -192,13 +188,11 @@ func TestAJobFindsItsAccountWithItsLimits(t *testing.T) {
 	}
 }
 
-func TestAllUsersAreListedIfTheSystemHasLogins(t *testing.T) {
+func TestAllUsersAreListed(t *testing.T) {
 	f := newFixture(t)
-	for want, store := range []*state.Store{statetest.New(t, logintest.Modules()[0]).Store, f.Env.Store} {
-		users, err := state.Read(f.ctx, store, login.AllUsers)
-		f.ok(err)
-		if got := len(users); got != want {
-			t.Errorf("got %d users, want %d", got, want)
-		}
+	users, err := state.Read(f.ctx, f.Env.Store, login.AllUsers)
+	f.ok(err)
+	if got := len(users); got != 1 {
+		t.Errorf("got %d users, want 1", got)
 	}
 }

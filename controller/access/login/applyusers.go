@@ -29,7 +29,7 @@ func applyCreateUser(a *state.Apply, c *clusterv1.CreateUser) (*clusterv1.Empty,
 	if err := a.QueryRow(`SELECT count(*) FROM login_users WHERE source = ?`, Local).Scan(&count); err != nil {
 		return nil, err
 	}
-	if count >= maxLocalUsers && a.InForce(schemaUpdateUser) {
+	if count >= maxLocalUsers {
 		return nil, fault.New(fault.Exhausted, "too-many-users", "there are %d local users, which is the limit", count).
 			Do("delete some first, or let people log in through a directory")
 	}
@@ -49,7 +49,7 @@ func applyUpdateUser(a *state.Apply, c *clusterv1.UpdateUser) (*clusterv1.Empty,
 	if err != nil {
 		return nil, err
 	}
-	if c.SamePerson != nil && a.InForce(person.Schema) {
+	if c.SamePerson != nil {
 		if err := linkAccounts(a, u, c.SamePerson.Subjects); err != nil || c.DisplayName == nil && c.Email == nil {
 			return &clusterv1.Empty{}, err
 		}
@@ -104,7 +104,7 @@ func logOut(a *state.Apply, id, keep string) error {
 
 func (hooks Hooks) disable(a *state.Apply, u User, by string) error {
 	e := about(userDisabled, u, "cause", by)
-	if by == byInactivity && u.Source == Local && a.InForce(schemaReportInactivity) {
+	if by == byInactivity && u.Source == Local {
 		e.Severity = events.Medium // only an administrator can enable the user again
 	}
 	a.Record(e)
@@ -131,9 +131,6 @@ func (hooks Hooks) enable(a *state.Apply, u User) error {
 
 // DisabledSubjects returns the subjects of the users who cannot log in, and so do not count as administrators.
 func DisabledSubjects(a *state.Apply) ([]string, error) {
-	if !a.InForce(schemaKeepAdministrator) {
-		return nil, nil
-	}
 	return state.Collect(a.Context(), a.Querier(), scanSubject, `SELECT source, username FROM login_users WHERE disabled_by <> '' ORDER BY id`)
 }
 

@@ -328,9 +328,8 @@ func TestASignedTokenCountsOnlyForThisSystemAndForMinutes(t *testing.T) {
 }
 
 func TestSealingKeepsASealedHashAndCatchesALateOne(t *testing.T) {
-	f := beforeSealing(t)
-	f.ok(f.CreateUser(f.ctx, login.NewUser{Username: "ada", Password: secondSecret}, admin))
-	f.Log.Upgrade(t)
+	f := awaitingErasure(t)
+	f.storeUnsealed("ada", secondSecret)
 	f.ok(f.SetPassword(f.ctx, "ada", secret, false, admin))
 	f.ok(login.New(f.Env, login.DefaultConfig(), keyring.New(f.Env.Store, f.Log, nil, "csm2"), logintest.Cheap).SealHashes(f.ctx))
 
@@ -339,5 +338,5 @@ func TestSealingKeepsASealedHashAndCatchesALateOne(t *testing.T) {
 
 	f.Log.Must(t, &clusterv1.CreateUser{Uid: "u", Id: "bob", Username: "bob", PasswordHash: "$late"})
 	f.ok(f.SealHashes(f.ctx))
-	f.wantUnsealed("after a user from an older controller", 0)
+	f.wantUnsealed("after a late unsealed hash", 0)
 }

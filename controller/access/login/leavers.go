@@ -22,9 +22,6 @@ const maxOutages = 5
 // Sweep asks the directories about all their users, stores new names and groups, and disables leavers. A source that
 // fails disables no user, and one bad entry does not stop the others. The leader calls it.
 func (s *Service) Sweep(ctx context.Context) error {
-	if !followsRenames(s.env.Store.InForce) {
-		return nil
-	}
 	users, err := state.Select(ctx, s.env.Store, scanUser, selectUser+`WHERE source <> ? ORDER BY id`, Local)
 	if err != nil {
 		return err

@@ -159,21 +159,11 @@ func (s *Service) admit(ctx context.Context, client Client) (leave func(), err e
 		}
 		return nil, err
 	}
-	if err = s.env.Quorum.Linearize(ctx); err == nil {
-		err = s.checkUpgraded()
-	}
-	if err != nil {
+	if err = s.env.Quorum.Linearize(ctx); err != nil {
 		leave()
 		return nil, err
 	}
 	return leave, nil
-}
-
-func (s *Service) checkUpgraded() error {
-	if s.env.Store.InForce(schemaLogins) {
-		return nil
-	}
-	return state.NotUpgraded("logins work once the upgrade of the controllers is finalized")
 }
 
 // attempt runs check, which tests a secret of the user with the given ID, unless the user is locked. check gets the

@@ -12,7 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/logintest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -188,18 +187,6 @@ func TestAFloodOfLoginsIsThrottledAndWritesAlmostNothing(t *testing.T) {
 		t.Errorf("%d events", n)
 	}
 	f.login(terminal)
-}
-
-func TestLoginsWaitForTheUpgradeToBeFinalized(t *testing.T) {
-	f := newFixture(t)
-	released := statetest.Released(t, login.Module(login.Hooks{}))
-	f.Env.Store, f.Env.Log = released.Store, released
-	s := f.Controller(login.DefaultConfig())
-	f.refused("not-upgraded")(s.CreateUser(f.ctx, login.NewUser{Username: "ada"}, admin))
-	f.refused("not-upgraded")(s.Login(f.ctx, "", "ada", secret, terminal))
-	f.ok(s.Prune(f.ctx))
-	f.ok(s.RotateKeyIfDue(f.ctx))
-	f.ok(s.Count(f.ctx))
 }
 
 func TestTheLastFourPasswordsCannotBeUsedAgain(t *testing.T) {

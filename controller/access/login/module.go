@@ -4,23 +4,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/access/person"
-	"github.com/cassandra-security-manager/csm/controller/keys/erasure"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
-
-// schemaLogins is the migration that adds all tables of this package.
-const schemaLogins = 920
-
-// schemaKeepAdministrator is the alteration since which a disabled user does not count as an administrator.
-const schemaKeepAdministrator = 1360
-
-// schemaUpdateUser is the alteration since which local users can be changed, and their number is limited.
-const schemaUpdateUser = 9452
-
-// schemaPermanentIDs is the migration that finds users by their permanent IDs.
-const schemaPermanentIDs = 9511
 
 // The collections of this package, as prefixes of resource names.
 const (
@@ -162,12 +149,8 @@ func Module(hooks Hooks) state.Module {
 				WHERE newest > ?1 AND retire_time > newest`,
 			state.Redate("login_token_keys", "create_time"),
 		},
-		Migrations: []state.Migration{{Number: schemaLogins, SQL: schema, Opens: "users, logins, sessions and API keys"},
-			{Number: schemaPermanentIDs, SQL: permanentIDs, Opens: "renamed users keep their second factors"},
-			{Number: schemaRenewingKeys, SQL: renewingKeys, Opens: "new API keys of gateways last while they are in use"}},
-		Alterations: []state.Alteration{{Number: schemaKeepAdministrator, Opens: "the last administrator cannot be disabled"},
-			{Number: schemaUpdateUser, Opens: "changing a user's name and e-mail address (csm user update)"},
-			{Number: schemaReportInactivity, Opens: "channels report a local user who is disabled for inactivity"}},
+		Migrations:  []state.Migration{{Number: 920, SQL: schema}, {Number: 9511, SQL: permanentIDs}, {Number: 9601, SQL: renewingKeys}},
+		Alterations: []state.Alteration{{Number: 1360}, {Number: 9452}, {Number: 9602}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyCreateUser)
 			state.Handle(r, applyUpdateUser)

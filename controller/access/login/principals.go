@@ -14,9 +14,6 @@ import (
 
 // AllUsers returns every user, ordered by ID. It may run in Apply.
 func AllUsers(ctx context.Context, q state.Querier) ([]User, error) {
-	if inForce, err := state.InForce(ctx, q, schemaLogins); err != nil || !inForce {
-		return nil, err
-	}
 	return state.Collect(ctx, q, scanUser, selectUser+`ORDER BY id`)
 }
 

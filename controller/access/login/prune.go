@@ -9,9 +9,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// schemaReportInactivity raises the severity of disabling an unused local user.
-const schemaReportInactivity = 9602
-
 // keepExpiredKeys is how long an expired API key stays listed, so that its holder learns why it fails.
 const keepExpiredKeys = 30 * day
 
@@ -84,7 +81,7 @@ func (hooks Hooks) prune(a *state.Apply, c *clusterv1.PruneLogins) (*clusterv1.E
 // RotateKeyIfDue creates the first signing key, so that no login waits for it. It replaces a key that is old, or that a removed
 // controller could open. The leader calls it.
 func (s *Service) RotateKeyIfDue(ctx context.Context) error {
-	if !s.env.Store.InForce(schemaLogins) || !s.keyring.Unsealed() {
+	if !s.keyring.Unsealed() {
 		return nil
 	}
 	keys, err := s.TokenKeys(ctx)

@@ -8,9 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// schemaRenewingKeys lets the key of a gateway last while it is in use. A gateway stores nothing, so it cannot keep a new secret.
-const schemaRenewingKeys = 9601
-
+// The key of a gateway lasts while it is in use. A gateway stores nothing, so it cannot keep a new secret.
 const renewingKeys = `
 CREATE TABLE login_renewing_keys (
 	id TEXT NOT NULL PRIMARY KEY,
@@ -20,10 +18,6 @@ CREATE TABLE login_renewing_keys (
 // RenewsKeys reports whether use extends the keys of gateways. An operator who has shortened all keys wants no exception.
 func (c Config) RenewsKeys() bool { return c.MaxAPIKeyLifetime >= DefaultConfig().MaxAPIKeyLifetime }
 
-func (s *Service) renewsKeys() bool {
-	return s.config.RenewsKeys() && s.env.Store.InForce(schemaRenewingKeys)
-}
-
 // mayRenew reports whether a new key can only serve gateways, and need not expire with the caller's credential.
 func (s *Service) mayRenew(ctx context.Context, k APIKey) bool {
 	if !slices.Equal(k.Permissions, []string{"gateway:serve"}) {
@@ -32,7 +26,7 @@ func (s *Service) mayRenew(ctx context.Context, k APIKey) bool {
 	if s.config.LimitPrograms && rest.PrincipalOf(ctx).IsProgram() { // the key would outlive the program's own
 		return false
 	}
-	return s.renewsKeys()
+	return s.config.RenewsKeys()
 }
 
 // extendKey restarts the lifetime of a key that renews and has not expired.

@@ -26,9 +26,9 @@ const (
 // hashAAD binds a hash to its user, so that it opens in no other row.
 func hashAAD(u User) string { return "csm password hash v1 " + u.UID }
 
-// sealHash returns the form of a hash that is stored. Controllers of an earlier release can check only an unsealed one.
+// sealHash returns the form of a hash that is stored.
 func (s *Service) sealHash(ctx context.Context, u User, hash string) (string, error) {
-	if strings.HasPrefix(hash, sealedPrefix) || !s.env.Store.InForce(erasure.Schema) {
+	if strings.HasPrefix(hash, sealedPrefix) {
 		return hash, nil
 	}
 
@@ -63,10 +63,10 @@ func (s *Service) matches(ctx context.Context, u User, stored, secret string) (b
 	return s.hasher.Matches(ctx, string(hash.Reveal()), secret)
 }
 
-// SealHashes seals the hashes that an earlier release stored, and then asks the controllers to erase the unsealed ones.
+// SealHashes seals the hashes that are stored unsealed, and then asks the controllers to erase their unsealed copies.
 // It writes nothing if there is nothing to do. The leader calls it.
 func (s *Service) SealHashes(ctx context.Context) error {
-	for s.env.Store.InForce(erasure.Schema) && s.keyring.Unsealed() {
+	for s.keyring.Unsealed() {
 		users, err := state.Select(ctx, s.env.Store, scanUser, selectUser+`WHERE `+hasUnsealedHash+` ORDER BY id LIMIT ?`, sealBatch)
 		if err != nil {
 			return fmt.Errorf("find unsealed password hashes: %w", err)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/logintest"
-	"github.com/cassandra-security-manager/csm/controller/keys/erasure"
+	"github.com/cassandra-security-manager/csm/controller/access/login/password"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -16,12 +16,26 @@ import (
 
 const secondSecret = "walnut river cable dusk"
 
-// beforeSealing is a system whose upgrade is not finalized.
-func beforeSealing(t *testing.T) *fixture {
+// awaitingErasure is a system whose disks may hold unsealed hashes.
+func awaitingErasure(t *testing.T) *fixture {
 	t.Parallel()
-	log := statetest.Released(t, logintest.Modules()...)
-	log.UpgradeTo(t, erasure.Schema-1)
+	var rows statetest.Seeder
+	log := statetest.New(t, append(logintest.Modules(), rows.Module())...)
+	rows.Insert(t, log, "erasure", statetest.Row{"id": 1})
 	return &fixture{Fixture: logintest.On(t, log), t: t, ctx: t.Context()}
+}
+
+func (f *fixture) unsealedHash(secret string) string {
+	f.t.Helper()
+	hash, err := password.NewHasher(logintest.Cheap.Password).Hash(f.ctx, secret)
+	f.ok(err)
+	return hash
+}
+
+// storeUnsealed creates a user whose password hash is not sealed.
+func (f *fixture) storeUnsealed(name, secret string) {
+	f.t.Helper()
+	f.Log.Must(f.t, &clusterv1.CreateUser{Uid: "uid-" + name, Id: name, Username: name, PasswordHash: f.unsealedHash(secret)})
 }
 
 func (f *fixture) query(query string) string {
@@ -44,21 +58,19 @@ func (f *fixture) wantUnsealed(when string, want int) {
 	}
 }
 
-func TestPasswordHashesAreSealedOnceTheUpgradeIsFinalized(t *testing.T) {
-	f := beforeSealing(t)
+func TestUnsealedPasswordHashesWorkAndAreSealed(t *testing.T) {
+	f := awaitingErasure(t)
 	const others = 60 // more than one command seals
 	for i := range others {
-		f.ok(f.CreateUser(f.ctx, login.NewUser{Username: fmt.Sprint("user", i), Password: secret}, admin))
+		f.storeUnsealed(fmt.Sprint("user", i), secret)
 	}
-	f.ok(f.CreateUser(f.ctx, login.NewUser{Username: "ada", Password: secondSecret}, admin))
-	f.ok(f.SetPassword(f.ctx, "ada", secret, false, admin))
-	f.ok(f.SealHashes(f.ctx))
-	f.wantUnsealed("while an older controller may run", others+2)
+	f.storeUnsealed("ada", secondSecret)
+	f.Log.Must(t, &clusterv1.SetUserPassword{Id: "ada", Epoch: f.Env.Store.Applied(), PasswordHash: f.unsealedHash(secret)})
+	f.wantUnsealed("before the sealing", others+2)
 
-	f.Log.Upgrade(t)
 	f.login(terminal)
 	f.ok(f.SealHashes(f.ctx))
-	f.wantUnsealed("after the upgrade", 0)
+	f.wantUnsealed("after the sealing", 0)
 	applied := f.Env.Store.Applied()
 	f.ok(f.SealHashes(f.ctx))
 	if got, want := f.query(`SELECT through FROM erasure`), fmt.Sprint(f.Env.Store.Applied()); got != want || f.Env.Store.Applied() != applied {
@@ -71,9 +83,8 @@ func TestPasswordHashesAreSealedOnceTheUpgradeIsFinalized(t *testing.T) {
 	f.refused("password-reused")(f.SetPassword(f.ctx, "ada", secondSecret, false, admin))
 }
 
-func TestOnlyAnUpgradedSystemErasesAndAlsoWithoutUsers(t *testing.T) {
-	f := beforeSealing(t)
-	f.Log.Upgrade(t)
+func TestOnlyAConvertedSystemErasesAndAlsoWithoutUsers(t *testing.T) {
+	f := awaitingErasure(t)
 	f.ok(f.SealHashes(f.ctx))
 	f.wantEvents("user.seal-passwords", 1)
 

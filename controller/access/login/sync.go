@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// accountsOf returns the users with a permanent ID, the last used one first. Earlier releases made a new user at each rename.
+// accountsOf returns the users with a permanent ID, the last used one first. A state may hold one for each former name.
 func accountsOf(ctx context.Context, q state.Querier, source, externalID string) ([]User, error) {
 	return state.Collect(ctx, q, scanUser, selectUser+`WHERE source = ? AND external_id = ? AND external_id <> ''
 		ORDER BY login_time DESC, id`, source, externalID)
@@ -38,10 +38,6 @@ func (s *Service) idOf(ctx context.Context, who Identity) (string, error) {
 	return username.ID(who.Source, who.Username), err
 }
 
-func followsRenames(inForce func(int) bool) bool {
-	return inForce(person.Schema) && inForce(schemaPermanentIDs)
-}
-
 // syncUser stores what a source says about a user. It writes only if something has changed.
 func (s *Service) syncUser(ctx context.Context, who Identity, actor string) (User, error) {
 	name := username.Clean(who.Username)
@@ -52,7 +48,7 @@ func (s *Service) syncUser(ctx context.Context, who Identity, actor string) (Use
 		ExternalId: who.ExternalID, Username: name, DisplayName: oneLine(who.DisplayName), Email: oneLine(who.Email)}
 	u, err := s.User(ctx, c.Id)
 	if err == nil {
-		if err = checkSameIdentity(u, c); err != nil && followsRenames(s.env.Store.InForce) {
+		if err = checkSameIdentity(u, c); err != nil {
 			// Deleting a user who was only renamed would drop the roles, or let a disabled person in again.
 			err = fault.From(err).Do("if that account was renamed, its next login frees the name; " +
 				"otherwise ask an administrator to run `csm user delete USER`")
@@ -83,23 +79,10 @@ func (s *Service) syncUser(ctx context.Context, who Identity, actor string) (Use
 	return s.User(ctx, c.Id)
 }
 
-// needsRename reports whether the person is stored under another ID. Until the upgrade is finalized, a new name gives a
-// second user. It then refuses a person who would escape a disabled account or a second factor that way.
+// needsRename reports whether the person is stored under another ID.
 func (s *Service) needsRename(ctx context.Context, who Identity, id string) (bool, error) {
 	all, err := s.accountsOf(ctx, who)
-	former := slices.DeleteFunc(slices.Clone(all), func(u User) bool { return u.ID == id })
-	if err != nil || followsRenames(s.env.Store.InForce) {
-		return len(former) > 0, err
-	}
-	for _, u := range former {
-		if err := u.checkEnabled(); err != nil {
-			return false, err
-		}
-		if u.MFA && len(former) == len(all) {
-			return false, state.NotUpgraded("a renamed user with a second factor can log in once the upgrade is finalized")
-		}
-	}
-	return false, nil
+	return slices.ContainsFunc(all, func(u User) bool { return u.ID != id }), err
 }
 
 func checkSameIdentity(u User, c *clusterv1.SyncUser) error {
@@ -123,16 +106,14 @@ func (hooks Hooks) syncUser(a *state.Apply, c *clusterv1.SyncUser) (*clusterv1.E
 		return nil, err
 	}
 	u := User{ID: c.Id, Source: c.Source, Username: c.Username, externalID: c.ExternalId}
-	var details []string
-	if followsRenames(a.InForce) {
-		if known, err := hooks.recognise(a, u); err != nil {
-			return nil, err
-		} else if known {
-			event = userSynced
-		}
-		if details, err = groupChanges(a, c); err != nil {
-			return nil, err
-		}
+	if known, err := hooks.recognise(a, u); err != nil {
+		return nil, err
+	} else if known {
+		event = userSynced
+	}
+	details, err := groupChanges(a, c)
+	if err != nil {
+		return nil, err
 	}
 	if _, err := a.Exec(`INSERT INTO login_users (id, uid, source, external_id, username, display_name, email,
 		epoch, active_time, create_time, update_time, revision)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/login/password"
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
-	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -69,9 +68,6 @@ func (s *Service) UpdateUser(ctx context.Context, id string, displayName, email 
 		return err
 	}
 	if samePerson != nil {
-		if !s.env.Store.InForce(person.Schema) {
-			return state.NotUpgraded("accounts can be linked once the upgrade of the controllers is finalized")
-		}
 		c.SamePerson = &clusterv1.LinkedAccounts{Subjects: *samePerson}
 	}
 	if displayName != nil {

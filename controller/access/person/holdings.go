@@ -33,7 +33,7 @@ func RenameBy(statements ...string) func(a *state.Apply, from, to string) error 
 // Holdings are those of all features. Their order decides the order of audit events, so a released one never changes.
 type Holdings []Holding
 
-// Rename gives all that one subject holds to another. Schema must be in force.
+// Rename gives all that one subject holds to another.
 func (all Holdings) Rename(a *state.Apply, from, to string) error {
 	for _, h := range all {
 		if h.Rename == nil {
@@ -55,7 +55,7 @@ func (all Holdings) Rename(a *state.Apply, from, to string) error {
 // Stop ends all that acts for a subject.
 func (all Holdings) Stop(a *state.Apply, subject string) error {
 	for _, h := range all {
-		if h.Stop == nil || !a.InForce(Schema) {
+		if h.Stop == nil {
 			continue
 		}
 		if err := h.Stop(a, subject); err != nil {
@@ -67,9 +67,6 @@ func (all Holdings) Stop(a *state.Apply, subject string) error {
 
 // Release stops what acts for a deleted user, and frees the subject for another person.
 func (all Holdings) Release(a *state.Apply, subject string) error {
-	if !a.InForce(Schema) {
-		return nil
-	}
 	deleted := "user:local/deleted/" + strings.TrimPrefix(subject, "user:") // well-formed, but no local name has a slash
 	return errors.Join(all.Stop(a, subject), SetLinks(a, subject, nil), all.Rename(a, subject, deleted))
 }

@@ -18,7 +18,7 @@ type Kind struct {
 	// Collection is the last but one segment of the resources' names.
 	Collection string
 	// Live selects the resources that work at the time ?1, in four columns: the name, a label, an actor and a user's ID.
-	// The actor stands in for the maker of a resource that an earlier release created. The user is the one with whom the
+	// The actor stands in for the maker of a resource with no row in credential_makers. The user is the one with whom the
 	// resource stops anyway. Both may be empty. Apply runs the query too, so a change of the names needs a schema number.
 	Live string
 	// End is set if the resource ends with its origins.
@@ -38,7 +38,7 @@ func collectionOf(name string) string { return path.Base(path.Dir(name)) }
 func (kinds Kinds) recordCreation(a *state.Apply, name string) error {
 	collection := collectionOf(name)
 	i := slices.IndexFunc(kinds, func(k Kind) bool { return k.Collection == collection })
-	if i < 0 || !a.InForce(Schema) {
+	if i < 0 {
 		return nil
 	}
 	if a.Index%pruneEvery == 0 {
@@ -63,10 +63,6 @@ func (kinds Kinds) recordCreation(a *state.Apply, name string) error {
 
 // AddMaker records the user behind the command as a maker of a credential. Call it for a change that lets the caller use one.
 func AddMaker(a *state.Apply, name string) error {
-	if !a.InForce(Schema) {
-		return nil
-	}
-
 	actor := a.Envelope.GetActor()
 	if a.InForce(state.Release13) {
 		actor = SubjectOf(actor)

@@ -8,9 +8,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Schema is the migration since which a user keeps the account under a new name, and accounts can be linked.
-const Schema = 9510
-
 const tables = `
 CREATE TABLE person_links (
 	subject TEXT NOT NULL PRIMARY KEY,
@@ -29,9 +26,8 @@ CREATE TABLE credential_makers (
 func Module(kinds Kinds) state.Module {
 	return state.Module{
 		Name: "person",
-		Migrations: []state.Migration{{Number: Schema, SQL: tables,
-			Opens: "renamed users keep their accounts, leavers are disabled, and accounts can be linked (csm user update --same-person)"},
-			{Number: schemaOrigins, SQL: originsTable, Opens: "join tokens, links and API keys end with the person from whom they come"}},
+		Migrations: []state.Migration{{Number: 9510, SQL: tables},
+			{Number: 10298, SQL: originsTable, Opens: "join tokens, links and API keys end with the person from whom they come"}},
 		Commands: func(r *state.Registry) { r.OnCreate(kinds.recordCreation) },
 		TenantData: []state.TenantData{{Tables: "credential_makers.name", Readable: "Which user made which credential"},
 			{Tables: "credential_origins.name", Readable: "With which person a credential ends"}},

@@ -19,9 +19,7 @@ import (
 // those keys themselves.
 // What a service user hands on does not end with that user's creator.
 
-// schemaOrigins numbers the table. Rows are written from state.Release13 on.
-const schemaOrigins = state.Release13 - 2
-
+// The table has rows from state.Release13 on.
 const originsTable = `
 CREATE TABLE credential_origins (
 	name TEXT NOT NULL,

@@ -10,21 +10,16 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Same reports whether two subjects are one person. It may run in Apply. Until the upgrade is finalized it knows only
-// what earlier releases know, so call KnownSame before proposing, too.
+// Same reports whether two subjects are one person. It may run in Apply.
 func Same(ctx context.Context, q state.Querier, a, b string) (bool, error) {
-	if inForce, err := state.InForce(ctx, q, Schema); err != nil || !inForce {
-		return a == b || namesake(a) == b, err
-	}
 	accounts, err := Accounts(ctx, q, a)
 	return slices.Contains(accounts, b), err
 }
 
-// KnownSame is Same outside Apply, with all that this release knows.
+// KnownSame is Same outside Apply.
 func KnownSame(ctx context.Context, store state.Viewer, a, b string) (bool, error) {
 	return state.Read(ctx, store, func(ctx context.Context, q state.Querier) (bool, error) {
-		accounts, err := Accounts(ctx, q, a)
-		return slices.Contains(accounts, b), err
+		return Same(ctx, q, a, b)
 	})
 }
 

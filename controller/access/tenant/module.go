@@ -1,7 +1,6 @@
 package tenant
 
 import (
-	"context"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -13,11 +12,6 @@ import (
 )
 
 const (
-	schemaTables = 910
-	// schemaTenants gives each existing tenant a row. From then on the table is the only source.
-	schemaTenants = 911
-	schemaUpdate  = 9451
-
 	// changed is signalled whenever a row of tenants changes.
 	changed = "system/tenants"
 	// maxTenants bounds the table, which every controller keeps in memory.
@@ -47,7 +41,7 @@ CREATE TABLE tenant_issue_counts (
 ) STRICT, WITHOUT ROWID;
 `
 
-// implied selects the tenants of earlier releases, where a tenant is only a part of other resources' names.
+// implied selects the tenants of a state without their table, where a tenant is only a part of other resources' names.
 const implied = `SELECT id, coalesce(min(at), 0) AS create_ms FROM (
   SELECT 'default' AS id, NULL AS at
   UNION ALL SELECT tenant, create_time FROM authorities WHERE name LIKE 'tenants/%'
@@ -59,13 +53,11 @@ const implied = `SELECT id, coalesce(min(at), 0) AS create_ms FROM (
 func Module() state.Module {
 	return state.Module{
 		Name:       "tenant",
-		Migrations: []state.Migration{{Number: schemaTables, SQL: tables}},
+		Migrations: []state.Migration{{Number: 910, SQL: tables}},
 		Alterations: []state.Alteration{
-			{Number: schemaTenants, SQL: `INSERT INTO tenants (id, create_ms) ` + implied,
-				Opens: "creating, suspending and deleting tenants, and their quotas"},
-			{Number: state.ThoroughDeletion,
-				Opens: "deleting a tenant also deletes its imports, rollouts, rotations, freezes and approval rules"},
-			{Number: schemaUpdate, Opens: "changing a tenant's display name (csm tenant update)"},
+			{Number: 911, SQL: `INSERT INTO tenants (id, create_ms) ` + implied},
+			{Number: 9400},
+			{Number: 9451},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyCreate)
@@ -97,22 +89,6 @@ func scanTenant(r state.Scanner) (t Tenant, err error) {
 	err = r.Scan(&t.ID, &t.DisplayName, &t.State, &t.Actor, &t.Reason, state.Millis(&t.Since), &q.Clusters, &q.Nodes, &q.Authorities,
 		&q.CertificatesPerDay, &q.RequestsPerSecond, state.Millis(&t.CreateTime), &t.Revision)
 	return t, err
-}
-
-func readAll(ctx context.Context, q state.Querier) ([]Tenant, error) {
-	stored, err := state.InForce(ctx, q, schemaTenants)
-	if err != nil {
-		return nil, err
-	}
-	if stored {
-		return state.Collect(ctx, q, scanTenant, selectTenants+`ORDER BY id`)
-	}
-	return state.Collect(ctx, q, func(r state.Scanner) (Tenant, error) {
-		t, created := Tenant{State: Active}, int64(0)
-		err := r.Scan(&t.ID, &created)
-		t.CreateTime = state.Time(created)
-		return t, err
-	}, implied+` ORDER BY id`)
 }
 
 // read returns a tenant's row, or the zero Tenant if there is none.
@@ -211,7 +187,7 @@ func applyDelete(a *state.Apply, t Tenant) error {
 	if t.ID == resource.DefaultTenant {
 		return fault.New(fault.Refused, "default-tenant", "the tenant default cannot be deleted").Do("suspend it instead")
 	}
-	// Earlier releases let a cluster use a CA of another tenant.
+	// A stored cluster may use a CA of another tenant.
 	from, to := below(t.ID)
 	clusters, err := state.Collect(a.Context(), a.Querier(), state.Text,
 		`SELECT name FROM clusters WHERE name > ?1 AND name < ?2 OR authority > ?1 AND authority < ?2 ORDER BY name`, from, to)

@@ -74,7 +74,7 @@ func writeQuota(a *state.Apply, id string, q Quota) error {
 // enforces the quotas of clusters, nodes and authorities.
 func checkCreation(a *state.Apply, name string) error {
 	parts := strings.Split(name, "/")
-	if len(parts) < 4 || parts[0] != "tenants" || !a.InForce(schemaTenants) {
+	if len(parts) < 4 || parts[0] != "tenants" {
 		return nil
 	}
 	id, collection := parts[1], parts[len(parts)-2]

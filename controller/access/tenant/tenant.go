@@ -11,7 +11,6 @@ import (
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -58,8 +57,7 @@ type Tenants struct {
 	log   state.Log
 	clock clockwork.Clock
 
-	// cached is kept apart for before and after schemaTenants, whose alteration adds rows without a signal.
-	cached watched.Map[bool, map[string]Tenant]
+	cached watched.Value[map[string]Tenant]
 }
 
 // New returns the tenants of a state.
@@ -69,9 +67,6 @@ func New(store *state.Store, log state.Log, clock clockwork.Clock) *Tenants {
 
 // Create creates a tenant, bound to regions if there are any.
 func (s *Tenants) Create(ctx context.Context, id, displayName string, q Quota, actor string, regions ...string) error {
-	if len(regions) > 0 && !s.store.InForce(keyring.SchemaResidency) { // an earlier release would ignore them
-		return state.NotUpgraded("tenants can be bound to regions once the upgrade is finalized")
-	}
 	return s.propose(ctx, id, actor, "", &clusterv1.CreateTenant{Tenant: id, DisplayName: displayName, Quota: q.message(), Regions: regions})
 }
 
@@ -98,28 +93,19 @@ func (s *Tenants) propose(ctx context.Context, id, actor, reason string, command
 
 // List returns all tenants by name, deleted ones included.
 func (s *Tenants) List(ctx context.Context) ([]Tenant, error) {
-	return state.Read(ctx, s.store, readAll)
+	return state.Select(ctx, s.store, scanTenant, selectTenants+`ORDER BY id`)
 }
 
 // Find returns a tenant, even a deleted one. It serves every request, so it answers from memory when it can.
 func (s *Tenants) Find(ctx context.Context, id string) (t Tenant, found bool, err error) {
 	all, err := s.recent(ctx)
-	if t, found = all[id]; found || err != nil || s.store.InForce(schemaTenants) {
-		return t, found, err
-	}
-	// Until the upgrade is finalized, a new tenant has no row and signals no change.
-	list, err := s.List(ctx)
-	for _, t := range list {
-		if t.ID == id {
-			return t, true, nil
-		}
-	}
-	return Tenant{}, false, err
+	t, found = all[id]
+	return t, found, err
 }
 
 // recent returns all tenants, and reads them again only after one has changed.
 func (s *Tenants) recent(ctx context.Context) (map[string]Tenant, error) {
-	return s.cached.Get(s.store, s.store.InForce(schemaTenants), []string{changed}, func(map[string]Tenant) (map[string]Tenant, error) {
+	return s.cached.Get(s.store, []string{changed}, func(map[string]Tenant) (map[string]Tenant, error) {
 		list, err := s.List(ctx)
 
 		byID := make(map[string]Tenant, len(list))

@@ -37,25 +37,20 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func TestTenantsOfAnEarlierReleaseAppearBeforeAndAfterTheUpgrade(t *testing.T) {
+func TestTheFirstResourceCreatesItsTenant(t *testing.T) {
 	log, tenants := released(t)
 	if _, found, _ := tenants.Find(t.Context(), "acme"); found {
 		t.Fatal("acme exists before its first resource")
 	}
 	must(t, createCluster(t, log, "acme", "acme"))
-	if err := tenants.Create(t.Context(), "next", "", tenant.Quota{}, "test"); !fault.HasReason(err, "not-upgraded") {
-		t.Errorf("a command that an earlier release does not know: %v", err)
+
+	all, err := tenants.List(t.Context())
+	must(t, err)
+	if len(all) != 2 || all[0].ID != "acme" || !all[0].CreateTime.Equal(statetest.Start) || all[1].ID != "default" {
+		t.Errorf("got %+v, want acme and default", all)
 	}
-	for _, when := range []string{"before", "after"} {
-		all, err := tenants.List(t.Context())
-		must(t, err)
-		if len(all) != 2 || all[0].ID != "acme" || !all[0].CreateTime.Equal(statetest.Start) || all[1].ID != "default" {
-			t.Errorf("%s the upgrade: %+v", when, all)
-		}
-		if acme, found, err := tenants.Find(t.Context(), "acme"); !found || acme.State != tenant.Active {
-			t.Errorf("%s the upgrade: %+v, %v", when, acme, err)
-		}
-		log.Upgrade(t)
+	if acme, found, err := tenants.Find(t.Context(), "acme"); !found || acme.State != tenant.Active {
+		t.Errorf("got %+v, %v, want an active tenant", acme, err)
 	}
 	must(t, tenants.SetState(t.Context(), "acme", tenant.Suspended, "test", "test"))
 }

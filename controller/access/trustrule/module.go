@@ -13,9 +13,6 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Schema is the migration that creates the table of trust rules.
-const Schema = 1200
-
 const schema = `
 CREATE TABLE trust_rules (
 	name TEXT PRIMARY KEY,
@@ -57,10 +54,10 @@ var Kind = &stored.Kind[Rule]{
 func Module() state.Module {
 	return Kind.AddTo(state.Module{
 		Name:       "trustrule",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "logins of pipelines by ID token (csm access trust-rule)"}},
+		Migrations: []state.Migration{{Number: 1200, SQL: schema}},
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, Schema, ruleSet, applySet)
-			stored.Handle(r, Schema, ruleDeleted, stored.Deleter[*clusterv1.DeleteTrustRule](Kind))
+			stored.Handle(r, ruleSet, applySet)
+			stored.Handle(r, ruleDeleted, stored.Deleter[*clusterv1.DeleteTrustRule](Kind))
 		},
 		AccessTables: Kind.Table,
 		DeleteOrder:  6,

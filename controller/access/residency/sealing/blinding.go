@@ -9,14 +9,10 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// Schema is the migration of the blinding keys.
-const Schema = 1341
 
 const schema = `CREATE TABLE blinding_keys (tenant TEXT PRIMARY KEY, sealed BLOB NOT NULL) STRICT, WITHOUT ROWID;`
 
@@ -24,7 +20,7 @@ const schema = `CREATE TABLE blinding_keys (tenant TEXT PRIMARY KEY, sealed BLOB
 func Module() state.Module {
 	return state.Module{
 		Name:       "sealing",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "issuing for tenants that are bound to regions"}},
+		Migrations: []state.Migration{{Number: 1341, SQL: schema}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, addBlindingKey)
 			r.Routine(&clusterv1.AddBlindingKey{})
@@ -78,9 +74,6 @@ func (r Reader) blindingKey(ctx context.Context, tenant string) (blindingKey, er
 func (l *Log) ensureBlindingKey(request context.Context, tenant string) (blindingKey, error) {
 	if key, err := l.blindingKey(request, tenant); key != nil || err != nil {
 		return key, err
-	}
-	if !l.Store.InForce(ledger.SealedBodies) {
-		return nil, state.NotUpgraded("bound tenants can issue when the upgrade is finalized")
 	}
 	// The request may be a dry run, whose context would keep the key from being stored.
 	ctx, cancel := context.WithTimeout(context.Background(), 2*state.DefaultTimeout)

@@ -73,7 +73,7 @@ func (r Reader) OpenCertificate(ctx context.Context, sha256, body []byte) (*clus
 // Guard is the ledger.Guard that keeps a bound tenant's names out of the state. It refuses the record of a controller
 // that had not yet applied the binding.
 func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
-	if c.Sealed != nil || !ofApplication(c) || !a.InForce(keyring.SchemaResidency) {
+	if c.Sealed != nil || !ofApplication(c) {
 		return nil
 	}
 	regions, err := state.Recall(a, "regions "+c.Tenant, func() ([]string, error) {
