@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditfile"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -35,7 +36,7 @@ type system struct {
 	witness audit.Witness
 }
 
-// newSystem starts as an earlier release does. Its command StringValue is SQL, as an intruder on the host could run it.
+// newSystem has an open keyring. Its command StringValue is SQL, as an intruder on the host could run it.
 func newSystem(t *testing.T, witnessDir string) *system {
 	sql := state.Module{Name: "sql", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *wrapperspb.StringValue) (*clusterv1.Empty, error) {
@@ -43,15 +44,17 @@ func newSystem(t *testing.T, witnessDir string) *system {
 			return nil, err
 		})
 	}}
-	log := statetest.Released(t, members.Module(), hsmlog.Module(), audit.Module(), sql)
+	log := statetest.New(t, members.Module(), keyring.Module(), hsmlog.Module(), audit.Module(), sql)
 	s := &system{Log: log, t: t, audit: audit.Log{Store: log.Store}}
-	s.witness = audit.Witness{Audit: s.audit, Log: log, Events: log.Recorder(), Controller: "csm1", Dir: witnessDir}
-	return s
-}
 
-func upgraded(t *testing.T) *system {
-	s := newSystem(t, t.TempDir())
-	s.Upgrade(t)
+	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
+	s.must(err)
+	recovery, _, err := keyring.NewRecovery()
+	s.must(err)
+	keys := keyring.New(log.Store, log, kek, "csm1")
+	s.must(keys.Initialise(t.Context(), "test", recovery))
+
+	s.witness = audit.Witness{Audit: s.audit, Log: log, Events: log.Recorder(), Keyring: keys, Controller: "csm1", Dir: witnessDir}
 	return s
 }
 
@@ -118,7 +121,7 @@ func (s *system) count(eventType string) int {
 }
 
 func TestProofsHoldAcrossBlocks(t *testing.T) {
-	s := upgraded(t)
+	s := newSystem(t, t.TempDir())
 	all := []auditfile.Checkpoint{s.parse(s.seal())}
 	for _, size := range []int{255, 256, 257, 512, 3000} {
 		s.record(size - int(all[len(all)-1].Size))
@@ -150,50 +153,34 @@ func TestProofsHoldAcrossBlocks(t *testing.T) {
 	}
 }
 
-func TestSearchPagesThroughOldRowsWhileTheyAreConverted(t *testing.T) {
+func TestSearchPagesThroughAllEvents(t *testing.T) {
 	s := newSystem(t, t.TempDir())
-	for i := range 40 {
-		s.propose(&clusterv1.TermStart{Term: uint64(i)})
-	}
-	var revisions []uint64
-	page := func(token string) string {
-		found, next, err := s.audit.Search(t.Context(),
-			audit.Query{Filter: events.Filter{Actor: "ann", Type: "leader"}, Limit: 6, Token: token})
+	s.record(40)
+
+	var got []uint64
+	for query := (audit.Query{Filter: events.Filter{Type: "test"}, Limit: 6}); ; {
+		found, next, err := s.audit.Search(t.Context(), query)
 		s.must(err)
 		for _, e := range found {
-			revisions = append(revisions, e.Revision)
+			got = append(got, e.Seq)
 		}
-		return next
-	}
-	first := page("")
-	s.Upgrade(t)
-	if _, err := s.audit.Records(t.Context(), 0, 1); !fault.HasReason(err, "audit-converting") {
-		t.Errorf("an export before the rows are sealed: %v", err)
-	}
-	for _, token := range []string{first, ""} {
-		for token = page(token); token != ""; token = page(token) {
-			s.propose(&clusterv1.ConvertAuditRows{Rows: 4})
+		if query.Token = next; next == "" {
+			break
 		}
-		for i, revision := range revisions {
-			if len(revisions) != 40 || revision != uint64(40-i) {
-				t.Fatalf("the pages give %v", revisions)
-			}
+	}
+	for i, seq := range got {
+		if seq != got[0]-uint64(i) {
+			t.Fatalf("got the positions %v, want each once, newest first", got)
 		}
-		revisions = nil
 	}
-	s.must(s.verify())
-	if _, _, err := s.audit.Search(t.Context(), audit.Query{Limit: 1, Token: "x"}); !fault.Is(err, fault.Invalid) {
-		t.Error(err)
+	if len(got) != 40 {
+		t.Errorf("got %d events, want 40", len(got))
 	}
-}
 
-func TestADeletedOldRowIsReported(t *testing.T) {
-	s := newSystem(t, t.TempDir())
-	s.propose(&clusterv1.TermStart{})
-	s.propose(wrapperspb.String("DELETE FROM audit"))
-	s.Upgrade(t)
-	if s.must(s.verify()); s.count("audit.row-missing") != 1 {
-		t.Errorf("%+v", s.Events(t))
+	for _, token := range []string{"x", "7"} {
+		if _, _, err := s.audit.Search(t.Context(), audit.Query{Limit: 1, Token: token}); !fault.Is(err, fault.Invalid) {
+			t.Errorf("token %q: got %v, want a refusal", token, err)
+		}
 	}
 }
 
@@ -206,7 +193,7 @@ func TestAChangedRowIsFound(t *testing.T) {
 		"in the last block": {"UPDATE audit_events SET time = time + 1 WHERE seq = 260", "the history has forked", 1},
 		"deleted":           {"DELETE FROM audit_events WHERE seq = 5", "event 5 is missing", 0},
 	} {
-		s := upgraded(t)
+		s := newSystem(t, t.TempDir())
 		s.record(300)
 		saved := s.parse(s.seal())
 		s.propose(wrapperspb.String(c.sql))
@@ -217,11 +204,10 @@ func TestAChangedRowIsFound(t *testing.T) {
 }
 
 func TestAWitnessRecordsALostHistoryOnce(t *testing.T) {
-	lost := upgraded(t)
+	lost := newSystem(t, t.TempDir())
 	lost.record(50)
 	saved := lost.parse(lost.seal())
 	s := newSystem(t, lost.witness.Dir)
-	s.Upgrade(t)
 	for range 2 { // first the log is shorter than the saved checkpoint, then longer
 		if err := s.verify(saved); !strings.Contains(fmt.Sprint(err), "the history has forked") || s.count("audit.fork") != 1 {
 			t.Errorf("%v, and %d forks", err, s.count("audit.fork"))
@@ -231,7 +217,7 @@ func TestAWitnessRecordsALostHistoryOnce(t *testing.T) {
 }
 
 func TestAControllerSignsOnlyWhatItHolds(t *testing.T) {
-	s := upgraded(t)
+	s := newSystem(t, t.TempDir())
 	c := s.seal()
 	if info, err := os.Stat(filepath.Join(s.witness.Dir, "key")); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the key: %v, %v", info, err)
@@ -252,7 +238,7 @@ func TestAControllerSignsOnlyWhatItHolds(t *testing.T) {
 }
 
 func TestCheckpointsAreBounded(t *testing.T) {
-	s := upgraded(t)
+	s := newSystem(t, t.TempDir())
 	signed := s.seal()
 	for range 120 {
 		s.record(1)
@@ -268,7 +254,7 @@ func TestCheckpointsAreBounded(t *testing.T) {
 }
 
 func TestEachUseOfAnHSMOrVaultIsAnEvent(t *testing.T) {
-	s := upgraded(t)
+	s := newSystem(t, t.TempDir())
 	before := len(s.Events(t))
 	s.propose(&clusterv1.RecordHSMUses{Uses: []*clusterv1.HSMUse{
 		{Token: "csm1.luna", Operation: "sign", Actor: "bob", KeyName: "tenants/acme/keys/k", Serial: "0a1b"},
@@ -285,7 +271,7 @@ func TestEachUseOfAnHSMOrVaultIsAnEvent(t *testing.T) {
 }
 
 func TestAJumpOfTheClockIsASecurityEvent(t *testing.T) {
-	s := upgraded(t)
+	s := newSystem(t, t.TempDir())
 	w := audit.ClockWatch{Events: s.witness.Events, Controller: "csm1"}
 	for _, r := range []struct{ wall, monotonic time.Duration }{{0, 0}, {time.Hour, time.Hour},
 		{time.Hour + 30*time.Second, time.Hour}, {0, time.Hour}} {

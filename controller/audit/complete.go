@@ -16,9 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// schemaCompleteEvents is the alteration since which the completions of this file run. Apply stores their results, so
-// they can change only with a new schema number.
-const schemaCompleteEvents = 9550
+// Apply stores the results of the completions in this file, so they can change only with a new schema number.
 
 // keyOwners gives the ID of each API key and the subject of its user.
 const keyOwners = `(SELECT k.id, 'user:' || iif(u.source = 'local', '', u.source || '/') || u.username AS owner

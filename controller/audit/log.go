@@ -41,21 +41,6 @@ func errMissing(seq uint64) error {
 		Do("run `csm status --verify` to compare the controllers, and check the archive")
 }
 
-// RequireTree is like ReadProgress, but returns an error that says why if the log has no tree yet.
-func RequireTree(ctx context.Context, q state.Querier) (Progress, error) {
-	p, err := ReadProgress(ctx, q)
-	switch {
-	case err != nil:
-	case !p.InForce:
-		err = state.NotUpgraded("the audit log gets its Merkle tree when the upgrade is finalized")
-	case p.Converting:
-		err = fault.New(fault.Unavailable, "audit-converting",
-			"%d audit rows of an earlier release are not yet sealed into the tree", p.First).
-			Do("try again later; the leader seals them in the background")
-	}
-	return p, err
-}
-
 // records returns the positions from <= Seq < to, which lie within one block.
 func (l Log) records(ctx context.Context, q state.Querier, p Progress, from, to uint64) (out []auditfile.Record,
 	err error) {
@@ -82,7 +67,7 @@ func (l Log) records(ctx context.Context, q state.Querier, p Progress, from, to 
 // Records returns the positions from from on, up to the end of their block but not beyond to.
 func (l Log) Records(ctx context.Context, from, to uint64) ([]auditfile.Record, error) {
 	return state.Read(ctx, l.Store, func(ctx context.Context, q state.Querier) ([]auditfile.Record, error) {
-		p, err := RequireTree(ctx, q)
+		p, err := ReadProgress(ctx, q)
 		if err != nil {
 			return nil, err
 		}
@@ -98,7 +83,7 @@ func (l Log) Records(ctx context.Context, from, to uint64) ([]auditfile.Record, 
 // withTree calls read with the tree, which covers at least size events.
 func (l Log) withTree(ctx context.Context, size uint64, read func(tlog.HashReader) error) error {
 	return l.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		p, err := RequireTree(ctx, q)
+		p, err := ReadProgress(ctx, q)
 		if err != nil {
 			return err
 		}

@@ -21,9 +21,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Tree is the migration since which the log has a Merkle tree.
-const Tree = 941
-
 // Checkpoints is the resource to watch for new checkpoints and signatures.
 const Checkpoints = "system/auditCheckpoints"
 
@@ -57,14 +54,12 @@ const (
 var keyAdded = events.Type{Name: "audit-key.add", Severity: events.Low, Security: true,
 	Doc: "A controller signed a checkpoint with a new key."}
 
-// Module returns the tables and commands of the tree, and the rules by which older commands are audited.
+// Module returns the tables and commands of the tree, and the rules for commands that record no event of their own.
 func Module() state.Module {
 	return state.Module{
-		Name: "audit",
-		Migrations: []state.Migration{{Number: Tree, SQL: schema,
-			Opens: "signed checkpoints, proofs and export of the audit log"}},
-		Alterations: []state.Alteration{{Number: schemaCompleteEvents,
-			Opens: "audit events with the owners of credentials, the names in certificates and the results of failed work"}},
+		Name:        "audit",
+		Migrations:  []state.Migration{{Number: 941, SQL: schema}},
+		Alterations: []state.Alteration{{Number: 9550}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, grow)
 			state.Handle(r, cosign)
@@ -82,7 +77,7 @@ func grow(a *state.Apply, c *clusterv1.GrowAuditTree) (*clusterv1.Empty, error) 
 	a.Routine()
 	ctx, q := a.Context(), a.Querier()
 	p, err := ReadProgress(ctx, q)
-	if err != nil || !p.InForce || p.Converting {
+	if err != nil {
 		return &clusterv1.Empty{}, err
 	}
 	t := &tree{ctx: ctx, q: q, leaves: stateLeaves(q)}
@@ -164,11 +159,8 @@ type Progress struct {
 	Checkpointed, Signed uint64
 }
 
-// ReadProgress returns the progress of the log. InForce is false until Tree is in force.
+// ReadProgress returns the progress of the log.
 func ReadProgress(ctx context.Context, q state.Querier) (p Progress, err error) {
-	if on, err := state.InForce(ctx, q, Tree); err != nil || !on {
-		return p, err
-	}
 	if p.EventBounds, err = state.ReadEventBounds(ctx, q); err != nil {
 		return p, err
 	}

@@ -36,7 +36,7 @@ func (l Log) Resolve(ctx context.Context, f events.Filter, isCollection func(str
 		f.Resource = "user:" + below
 	case nested && isCollection(first):
 		tenants, err := state.Select(ctx, l.Store, state.Text, `SELECT id FROM tenants WHERE ? IN ('', id)`, f.Tenant)
-		if err != nil || len(tenants) > 0 { // the table is empty until the upgrade from the first release is finalized
+		if err != nil || len(tenants) > 0 { // the filter may name a tenant that does not exist
 			f.Parents = []string{"system/"}
 			for _, id := range tenants {
 				f.Parents = append(f.Parents, resource.Tenant(id)+"/")
@@ -48,8 +48,8 @@ func (l Log) Resolve(ctx context.Context, f events.Filter, isCollection func(str
 	return f, nil
 }
 
-// aliasesOf returns a user's name in lower case, as events have it, and the user's API keys. Events from before
-// schemaCompleteEvents name only the key.
+// aliasesOf returns a user's name in lower case, as events have it, and the user's API keys. A stored event
+// without OnBehalfOf names only the key.
 func (l Log) aliasesOf(ctx context.Context, typed string) (aliases []string, err error) {
 	if typed == "" {
 		return nil, nil

@@ -31,20 +31,18 @@ type Witness struct {
 	Audit  Log
 	Log    state.Log
 	Events *events.Recorder
-	// Keyring seals the key once state.SealedCredentials is in force.
+	// Keyring seals the key.
 	Keyring         Keyring
 	Controller, Dir string
 }
 
 // Cosign signs the newest checkpoint, unless this controller already has, or is sealed.
 func (w Witness) Cosign(ctx context.Context) error {
-	if w.sealsKey() {
-		if !w.Keyring.Unsealed() {
-			return nil
-		}
-		if err := w.sealOldKey(ctx); err != nil {
-			return err
-		}
+	if !w.Keyring.Unsealed() {
+		return nil
+	}
+	if err := w.sealOldKey(ctx); err != nil {
+		return err
 	}
 
 	newest, err := state.Read(ctx, w.Audit.Store, func(ctx context.Context, q state.Querier) ([]Checkpoint, error) {

@@ -14,7 +14,6 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -31,9 +30,6 @@ const (
 	sealedPrefix = "sealed:"
 )
 
-// sealsKey is false while the controller can still go back to a release that reads only an unsealed key.
-func (w Witness) sealsKey() bool { return w.Audit.Store.InForce(state.SealedCredentials) }
-
 func keyAAD(verifier string) string { return "csm audit key v1 " + verifier }
 
 func (w Witness) readKey() (private, verifier string, err error) {
@@ -43,17 +39,14 @@ func (w Witness) readKey() (private, verifier string, err error) {
 }
 
 func (w Witness) saveKey(ctx context.Context, private, verifier string) error {
-	if w.sealsKey() {
-		sealed, err := w.Keyring.Seal(ctx, keyAAD(verifier), keyring.NewSecret([]byte(private)))
-		if err != nil {
-			return fmt.Errorf("seal the audit signing key: %w", err)
-		}
-		private = sealedPrefix + base64.StdEncoding.EncodeToString(sealed)
+	sealed, err := w.Keyring.Seal(ctx, keyAAD(verifier), keyring.NewSecret([]byte(private)))
+	if err != nil {
+		return fmt.Errorf("seal the audit signing key: %w", err)
 	}
-	return w.write(keyFile, private+"\n"+verifier+"\n")
+	return w.write(keyFile, sealedPrefix+base64.StdEncoding.EncodeToString(sealed)+"\n"+verifier+"\n")
 }
 
-// sealOldKey seals the key of an earlier release. The key stays the same, because auditors have saved its public half.
+// sealOldKey seals a key that is stored unsealed. The key stays the same, because auditors have saved its public half.
 func (w Witness) sealOldKey(ctx context.Context) error {
 	private, verifier, err := w.readKey()
 	if errors.Is(err, fs.ErrNotExist) || strings.HasPrefix(private, sealedPrefix) {

@@ -21,7 +21,7 @@ import (
 // AuditEntry is one event of the audit log.
 type AuditEntry struct {
 	Name     string    `json:"name" example:"system/auditEntries/4711"`
-	Seq      *uint64   `json:"seq,omitempty" example:"815" doc:"position in the log, for proofs; absent until an upgrade has sealed the entry"`
+	Seq      *uint64   `json:"seq,omitempty" example:"815" doc:"position in the log, for proofs"`
 	ID       string    `json:"id" doc:"unique, also across restores"`
 	Revision uint64    `json:"revision" doc:"raft index of the command that recorded it"`
 	Time     time.Time `json:"time"`
@@ -69,9 +69,7 @@ func entryOf(e events.Event) AuditEntry {
 	if e.Part > 0 {
 		out.Name += fmt.Sprintf("-%d", e.Part)
 	}
-	if e.Seq != audit.Unnumbered {
-		out.Seq = &e.Seq
-	}
+	out.Seq = &e.Seq
 	for _, line := range e.Touched {
 		verb, name, _ := strings.Cut(line, " ")
 		out.Touched = append(out.Touched, AuditChange{Type: verb, Name: name})

@@ -87,7 +87,7 @@ func (s *api) latest(ctx context.Context, _ *struct{ rest.Read }) (*rest.Body[Au
 	}
 	out := AuditLog{Keys: []AuditKey{}}
 	err := s.env.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		p, err := audit.RequireTree(ctx, q)
+		p, err := audit.ReadProgress(ctx, q)
 		if err != nil {
 			return err
 		}

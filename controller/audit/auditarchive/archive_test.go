@@ -64,7 +64,7 @@ func (f *fixture) grow() {
 func (f *fixture) seal() audit.Progress {
 	f.t.Helper()
 	f.grow()
-	witness := audit.Witness{Audit: f.log, Log: f.state, Events: f.state.Recorder(), Controller: "csm1", Dir: f.dir}
+	witness := audit.Witness{Audit: f.log, Log: f.state, Events: f.state.Recorder(), Keyring: f.Keyring, Controller: "csm1", Dir: f.dir}
 	f.must(witness.Cosign(f.t.Context()))
 	return f.progress()
 }

@@ -32,7 +32,7 @@ func Source() archive.Source {
 // tree has hashed and a signed checkpoint covers.
 func movable(ctx context.Context, q state.Querier, before time.Time) (from, to uint64, err error) {
 	p, err := audit.ReadProgress(ctx, q)
-	if err != nil || !p.InForce || p.Converting {
+	if err != nil {
 		return 0, 0, err
 	}
 	end, err := p.FirstAtTime(ctx, q, before)

@@ -1,4 +1,4 @@
-// Package erasure removes from a controller's disk what earlier releases stored unsealed. The state says up to which raft
+// Package erasure removes from a controller's disk the values that were stored unsealed. The state says up to which raft
 // index such values were written. Each controller rewrites its own state file, and then drops its older log and snapshots.
 //
 // It changes no row, and keeps no progress: what is left to do follows from the files.
@@ -11,10 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Schema is the alteration since which password hashes and the audit signing key are sealed.
-const Schema = state.SealedCredentials
-
-// Only a system of an earlier release gets the row, because a new one has no data encryption key at this point.
+// Only a converted state gets the row, because a new one has no data encryption key at this point.
 // through is 0 while rows still hold unsealed values.
 const schema = `
 CREATE TABLE erasure (id INTEGER PRIMARY KEY CHECK (id = 1), through INTEGER NOT NULL, time_ms INTEGER NOT NULL) STRICT;
@@ -25,8 +22,7 @@ const changed = "system/erasure"
 
 // Module returns the table. It needs the module of package keyring.
 func Module() state.Module {
-	return state.Module{Name: "erasure", SystemTables: "erasure", Alterations: []state.Alteration{{Number: Schema, SQL: schema,
-		Opens: "sealed password hashes and audit signing keys; each controller erases the unsealed ones from its disk"}}}
+	return state.Module{Name: "erasure", SystemTables: "erasure", Alterations: []state.Alteration{{Number: 10170, SQL: schema}}}
 }
 
 // Request says that a command has replaced unsealed values. The erasure begins after the command that leaves none.
@@ -54,10 +50,6 @@ type request struct {
 }
 
 func readRequest(ctx context.Context, q state.Querier) (r request, isNeeded bool, err error) {
-	if inForce, err := state.InForce(ctx, q, Schema); err != nil || !inForce {
-		return r, false, err
-	}
-
 	isNeeded, err = state.Found(q.QueryRowContext(ctx, `SELECT through, time_ms FROM erasure`).Scan(&r.through, state.Millis(&r.time)))
 	return r, isNeeded, err
 }

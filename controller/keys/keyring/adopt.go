@@ -27,9 +27,6 @@ func (k *Keyring) FindKey(ctx context.Context, authority, uri string, among []cr
 	if !k.Unsealed() {
 		return nil, errSealed()
 	}
-	if err := k.checkHeldKeysInForce(ctx); err != nil {
-		return nil, err
-	}
 	public, reference, err := finder.Find(WithPurpose(ctx, Purpose{Actor: actor, Key: authority}), uri, among)
 	if err != nil {
 		return nil, err

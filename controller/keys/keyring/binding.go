@@ -11,9 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// SchemaResidency is the schema number from which a tenant's data encryption keys can be bound to regions.
-const SchemaResidency = 1330
-
 // The column regions is a space-separated list. It is empty after unbinding, until the tenant's keys are wrapped to
 // every controller.
 const residencySchema = `

@@ -162,9 +162,6 @@ func (k *Keyring) CreateHeldKey(ctx context.Context, p Protection, name string, 
 	if err := k.CheckResident(ctx, resource.Segment(name, "tenants")); err != nil {
 		return KeyInfo{}, err
 	}
-	if err := k.checkHeldKeysInForce(ctx); err != nil { // do not create a key that cannot be recorded
-		return KeyInfo{}, err
-	}
 	id := make([]byte, idSize)
 	_, _ = rand.Read(id) // never fails (crypto/rand, Go 1.24)
 	public, sealed, err := holder.Generate(WithPurpose(ctx, Purpose{Actor: actor, Key: name}), region, alg, id,
@@ -173,17 +170,6 @@ func (k *Keyring) CreateHeldKey(ctx context.Context, p Protection, name string, 
 		return KeyInfo{}, err
 	}
 	return k.storeHeldKey(ctx, k.newHeld(name, kind, public, append(id, sealed...)), actor, "new signing key, held by "+kind)
-}
-
-// checkHeldKeysInForce returns an error until the schema that supports held keys is in force.
-func (k *Keyring) checkHeldKeysInForce(ctx context.Context) error {
-	return k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		known, err := state.InForce(ctx, q, schemaProtections)
-		if err == nil && !known {
-			err = state.NotUpgraded("keys in HSMs can be used when the upgrade is finalized")
-		}
-		return err
-	})
 }
 
 // storeHeldKey records a held key in the state and caches its signer.
@@ -221,9 +207,6 @@ func (k *Keyring) openHeld(name, kind string, reference, public []byte) (Signer,
 	}
 	return k.newHeld(name, kind, pub, reference), nil
 }
-
-// schemaProtections is the schema number from which keys can be in HSMs, and an authority can require that.
-const schemaProtections = 210
 
 // Each row requires a protection for all keys under scope, which names an authority.
 const protectionSchema = `

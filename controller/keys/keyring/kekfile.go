@@ -30,8 +30,8 @@ type sealedFile struct {
 	content kekFile
 }
 
-// kekFile holds the sealed private key set and the public one. The field Also holds copies under other seals, which the
-// first release ignores. Next is set only during a rotation.
+// kekFile holds the sealed private key set and the public one. The field Also holds copies under other seals.
+// Next is set only during a rotation.
 type kekFile struct {
 	Format int       `json:"format"`
 	Sealer string    `json:"sealer"`

@@ -16,9 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// SchemaRenewals is the schema number from which key encryption keys can be replaced, and custodians can open them.
-const SchemaRenewals = 220
-
 // A row of keks holds a controller's last report about its key, and any pending rotation request. It never holds the
 // key. The column next is the public half of the next recovery share. A controller keeps its own next key in its file.
 const renewalSchema = `
@@ -199,10 +196,8 @@ func endRotation(a *state.Apply, recipient string, public []byte) (*clusterv1.Re
 			a.Now.UnixMilli(), recipient); err != nil {
 			return nil, err
 		}
-	}
 
-	// The problem of an earlier attempt must not outlast the rotation. A controller that still has one reports it again.
-	if out.Left == 0 && a.InForce(state.Release12) {
+		// The problem of an earlier attempt must not outlast the rotation. A controller that still has one reports it again.
 		if _, err := a.Exec(`UPDATE keks SET problem = '' WHERE recipient = ?`, recipient); err != nil {
 			return nil, err
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -43,23 +42,13 @@ func (k *Keyring) wrapAll(ctx context.Context, controllerName string, kekPublic 
 		all     = `SELECT id FROM deks WHERE ? <> '' ORDER BY zone = '' AND state = 'active' DESC, id`
 		missing = `SELECT id FROM deks d WHERE NOT EXISTS (SELECT 1 FROM dek_wraps WHERE dek = d.id AND recipient = ?) ORDER BY id`
 	)
-	many, err := state.Read(ctx, k.store, func(ctx context.Context, q state.Querier) (bool, error) {
-		return state.InForce(ctx, q, schemaManyKeys)
-	})
-	if err != nil {
-		return err
-	}
-	atOnce := wrapsAtOnce
-	if !many { // Apply still requires all active keys in one command
-		atOnce = math.MaxInt
-	}
 	reason := fmt.Sprintf("key encryption key of %s, sha256 %s", controllerName, Fingerprint(kekPublic))
 	for _, query := range []string{all, missing} {
 		ids, err := k.wrappableDEKs(ctx, query, controllerName)
 		if err != nil {
 			return err
 		}
-		for some := range slices.Chunk(ids, atOnce) {
+		for some := range slices.Chunk(ids, wrapsAtOnce) {
 			cmd := &clusterv1.WrapDeks{}
 			if cmd.Wraps, err = k.wrapOpenDEKs(some, controllerName, kekPublic); err != nil {
 				return err

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"database/sql"
 	"errors"
-	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -18,16 +17,12 @@ func Module(guards ...ShredGuard) state.Module {
 		Name: "keyring",
 		Migrations: []state.Migration{
 			{Number: 200, SQL: schema},
-			{Number: schemaProtections, SQL: protectionSchema, Opens: "CA keys in HSMs and in Vault"},
-			{Number: SchemaRenewals, SQL: renewalSchema,
-				Opens: "custodians, and replacement of key encryption keys and of the recovery share"},
-			{Number: SchemaResidency, SQL: residencySchema, Opens: "binding tenants to regions"},
-			{Number: schemaShares, SQL: shareSchema, Opens: "a recovery share that waits on the controllers, and a host key outside the data folder"},
+			{Number: 210, SQL: protectionSchema},
+			{Number: 220, SQL: renewalSchema},
+			{Number: 1330, SQL: residencySchema},
+			{Number: 10260, SQL: shareSchema, Opens: "a recovery share that waits on the controllers, and a host key outside the data folder"},
 		},
-		Alterations: []state.Alteration{
-			{Number: SchemaRewraps, Opens: "`csm key vault rewrap` for post-quantum keys"},
-			{Number: schemaManyKeys, Opens: "new controllers in a system with several hundred data keys"},
-		},
+		Alterations: []state.Alteration{{Number: 861}, {Number: 1380}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, initialiseKeyring)
 			state.Handle(r, wrapDeks)
@@ -149,7 +144,7 @@ func wrapDeks(a *state.Apply, c *clusterv1.WrapDeks) (*clusterv1.Empty, error) {
 		if n == 0 {
 			return nil, fault.New(fault.Stale, "dek-rotated", "there is no data encryption key %.64q", w.Dek).Do("try again")
 		}
-		public, err := knownPublic(a, w.Recipient)
+		public, err := recipientPublic(a, w.Recipient)
 		if err != nil {
 			return nil, err
 		}
@@ -162,17 +157,8 @@ func wrapDeks(a *state.Apply, c *clusterv1.WrapDeks) (*clusterv1.Empty, error) {
 		}
 		a.Touch(state.Signalled, resource.Controller(w.Recipient))
 	}
-	if !a.InForce(schemaProtections) {
-		return &clusterv1.Empty{}, nil
-	}
-	if a.InForce(schemaManyKeys) {
-		return &clusterv1.Empty{}, checkSystemKeyWrapped(a, c.Wraps)
-	}
-	return &clusterv1.Empty{}, checkAllKeysWrapped(a, c.Wraps)
+	return &clusterv1.Empty{}, checkSystemKeyWrapped(a, c.Wraps)
 }
-
-// schemaManyKeys is the schema number from which a controller can get its wraps in several commands. It changes no table.
-const schemaManyKeys = 1380
 
 // checkSystemKeyWrapped refuses wraps for a recipient that lacks the system's active key, which was replaced after the
 // proposer's read.
@@ -181,34 +167,6 @@ func checkSystemKeyWrapped(a *state.Apply, wraps []*clusterv1.DekWrap) error {
 		if public, err := recipientPublic(a, w.Recipient); err != nil {
 			return err
 		} else if public == nil {
-			return fault.New(fault.Stale, "dek-rotated", "a data encryption key was made meanwhile").Do("try again")
-		}
-	}
-	return nil
-}
-
-// knownPublic returns a recipient's public key, or nil for a new recipient.
-func knownPublic(a *state.Apply, recipient string) (public []byte, err error) {
-	if a.InForce(SchemaRenewals) {
-		return recipientPublic(a, recipient)
-	}
-	err = a.QueryRow(`SELECT recipient_public FROM dek_wraps WHERE recipient = ? ORDER BY dek LIMIT 1`, recipient).Scan(&public)
-	if errors.Is(err, sql.ErrNoRows) {
-		return nil, nil
-	}
-	return public, err
-}
-
-// checkAllKeysWrapped refuses wraps that omit an active key, which was created after the proposer's read. The
-// holders of a bound tenant add its wraps later.
-func checkAllKeysWrapped(a *state.Apply, wraps []*clusterv1.DekWrap) error {
-	active, err := state.Collect(a.Context(), a.Querier(), state.Text,
-		`SELECT id FROM deks WHERE state = 'active' AND zone NOT IN (SELECT 'tenants/' || tenant FROM tenant_bindings) ORDER BY id`)
-	if err != nil {
-		return err
-	}
-	for _, id := range active {
-		if !slices.ContainsFunc(wraps, func(w *clusterv1.DekWrap) bool { return w.Dek == id }) {
 			return fault.New(fault.Stale, "dek-rotated", "a data encryption key was made meanwhile").Do("try again")
 		}
 	}
@@ -239,10 +197,8 @@ func rotateDEK(a *state.Apply, c *clusterv1.RotateDek) (*clusterv1.Empty, error)
 			c.RemoveRecipient, c.Zone, c.Zone); err != nil {
 			return nil, err
 		}
-		if a.InForce(SchemaRenewals) {
-			if _, err := a.Exec(`DELETE FROM keks WHERE recipient = ?`, c.RemoveRecipient); err != nil {
-				return nil, err
-			}
+		if _, err := a.Exec(`DELETE FROM keks WHERE recipient = ?`, c.RemoveRecipient); err != nil {
+			return nil, err
 		}
 	}
 	if err := checkAllRecipients(a, id, c.Wraps); err != nil {
@@ -272,7 +228,7 @@ func checkAllRecipients(a *state.Apply, previous string, wraps []*clusterv1.DekW
 		if err := rows.Scan(&r, &public); err != nil {
 			return err
 		}
-		if to, served := got[r]; !served || a.InForce(SchemaRenewals) && !bytes.Equal(to, public) {
+		if to, served := got[r]; !served || !bytes.Equal(to, public) {
 			return fault.New(fault.Stale, "dek-rotated", "%s would be left without the new data encryption key", r).Do("try again")
 		}
 	}

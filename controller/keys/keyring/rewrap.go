@@ -13,9 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// SchemaRewraps is the schema number from which a key that Vault encrypts can get a new ciphertext.
-const SchemaRewraps = 861
-
 // VaultKey is a signing key that Vault holds or encrypts.
 type VaultKey struct {
 	Name string
@@ -57,16 +54,6 @@ func (k *Keyring) storedReference(ctx context.Context, name string) (reference [
 
 // ReplaceCiphertext records a new ciphertext of a key that Vault encrypts.
 func (k *Keyring) ReplaceCiphertext(ctx context.Context, name string, ciphertext []byte, actor, reason string) error {
-	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		known, err := state.InForce(ctx, q, SchemaRewraps)
-		if err == nil && !known {
-			err = state.NotUpgraded("keys can be rewrapped when the upgrade is finalized")
-		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
 	return k.propose(ctx, state.Proposal{ID: rand.Text(), Actor: actor, Tenant: resource.Segment(name, "tenants"), Reason: reason,
 		Command: &clusterv1.RewrapHeldKey{Name: name, Ciphertext: ciphertext}})
 }

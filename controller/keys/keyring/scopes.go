@@ -84,19 +84,14 @@ func (k *Keyring) DataKeys(ctx context.Context) (out []DataKey, err error) {
 	return out, err
 }
 
-// ensureActiveDEK returns the data encryption key for new data in a scope, and creates it if the tenant has none. Until
-// all controllers support keys per tenant, it returns the system's key.
+// ensureActiveDEK returns the data encryption key for new data in a scope, and creates it if the tenant has none.
 func (k *Keyring) ensureActiveDEK(ctx context.Context, scope string) (string, dek, error) {
 	if scope == "" {
 		return k.loadActiveDEK(ctx, "")
 	}
 	var last string
-	var known bool
-	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		if known, err = state.InForce(ctx, q, schemaProtections); err != nil {
-			return err
-		}
-		err = q.QueryRowContext(ctx, `SELECT state FROM deks WHERE zone = ? ORDER BY state`, scope).Scan(&last)
+	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		err := q.QueryRowContext(ctx, `SELECT state FROM deks WHERE zone = ? ORDER BY state`, scope).Scan(&last)
 		if errors.Is(err, sql.ErrNoRows) {
 			return nil
 		}
@@ -109,8 +104,6 @@ func (k *Keyring) ensureActiveDEK(ctx context.Context, scope string) (string, de
 		return k.loadActiveDEK(ctx, scope)
 	case last == shredded:
 		return "", dek{}, errShredded(scope)
-	case !known:
-		return k.loadActiveDEK(ctx, "")
 	}
 	if err := retryIfRotated(func() error { return k.createScopeDEK(ctx, scope) }); err != nil {
 		return "", dek{}, err

@@ -16,9 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// schemaShares is the schema number from which a recovery share can wait in the state for a person.
-const schemaShares = 10260
-
 // A row of recovery_shares says that a share, by its public half, was stored or received. sealed is NULL once a person has it.
 const shareSchema = `
 CREATE TABLE recovery_shares (
@@ -69,7 +66,7 @@ func confirmShare(a *state.Apply, c *clusterv1.ConfirmRecoveryShare) (*clusterv1
 // checkShareNeverStored guards the binding of a tenant. Old logs and backups keep a stored share, and it would open the tenant's keys
 // in every region.
 func checkShareNeverStored(a *state.Apply) error {
-	if !a.InForce(schemaShares) {
+	if !a.InForce(state.Release13) {
 		return nil
 	}
 	public, err := recipientPublic(a, RecoveryRecipient)
@@ -138,7 +135,7 @@ type WaitingShare struct {
 // ReadWaitingShare returns the share that waits, or nil. That may be an earlier share, if it was replaced before its receipt.
 func (k *Keyring) ReadWaitingShare(ctx context.Context) (w *WaitingShare, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		if known, err := state.InForce(ctx, q, schemaShares); err != nil || !known {
+		if known, err := state.InForce(ctx, q, state.Release13); err != nil || !known {
 			return err
 		}
 

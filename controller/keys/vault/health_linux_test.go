@@ -49,7 +49,7 @@ func TestStatusFollowsVault(t *testing.T) {
 	signsAndIs(vault.StateUnreachable)
 }
 
-// A role that was set up with an earlier version of the documented policy may lack this permission.
+// A role's policy may lack this permission.
 func TestChecksDoNotLogInAgainWhenTheTokenMayNotLookItselfUp(t *testing.T) {
 	w := start(t)
 	w.Write("sys/policies/acl/csm", map[string]any{"policy": `path "secret/*" { capabilities = ["read"] }`})

@@ -119,7 +119,7 @@ func peerError(controller string, err error) error {
 	return &f
 }
 
-// Find implements hsm.Peers. It skips a controller that cannot be asked, such as one that runs an older release.
+// Find implements hsm.Peers. It skips a controller that cannot be asked.
 func (p *Peers) Find(ctx context.Context, uri string, publics [][]byte) (wire.Key, error) {
 	all, err := p.rankPeers(ctx, nil)
 	if err != nil {

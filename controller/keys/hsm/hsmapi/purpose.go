@@ -13,7 +13,7 @@ func purposeOf(ctx context.Context) *clusterv1.KeyPurpose {
 	return &clusterv1.KeyPurpose{Actor: p.Actor, Key: p.Key, Object: string(p.Object), Serial: p.Serial}
 }
 
-// withPurpose reverses purposeOf. A controller of an older release sends none.
+// withPurpose reverses purposeOf. A call without a purpose is recorded with an unknown actor.
 func withPurpose(ctx context.Context, p *clusterv1.KeyPurpose) context.Context {
 	if p == nil {
 		return keyring.WithPurpose(ctx, keyring.Purpose{Actor: "unknown"})

@@ -15,12 +15,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// SchemaRecords is the schema number from which uses are recorded.
-const SchemaRecords = 750
-
-// schemaPurposes is the schema number from which a record names the CA and the certificate.
-const schemaPurposes = 850
-
 const purposesSchema = `
 ALTER TABLE hsm_uses ADD COLUMN key_name TEXT NOT NULL DEFAULT '';
 ALTER TABLE hsm_uses ADD COLUMN object TEXT NOT NULL DEFAULT '';
@@ -46,9 +40,7 @@ CREATE TABLE hsm_uses (
 const (
 	// keepFor is how long a record stays.
 	keepFor = 90 * 24 * time.Hour
-	// pruneAtMost limits what one command deletes. It exceeds what a command adds, so that pruning keeps up.
-	pruneAtMost = 2 * maxBatch
-	// From schemaPurposes on, a command examines pruneMore more of the oldest records than it added.
+	// pruneMore is how many more of the oldest records a command examines than it added, so that pruning keeps up.
 	pruneMore = 100
 	// maxBatch limits the records in one command.
 	maxBatch = 500
@@ -57,12 +49,10 @@ const (
 // Module registers the table of records and its command.
 func Module() state.Module {
 	return state.Module{
-		Name:       "hsm",
-		Migrations: []state.Migration{{Number: SchemaRecords, SQL: schema, Opens: "records of what HSMs sign"}},
-		Alterations: []state.Alteration{
-			{Number: schemaPurposes, SQL: purposesSchema, Opens: "records of HSMs and Vault that name the CA and the certificate"},
-		},
-		Commands: func(r *state.Registry) { state.Handle(r, recordUses) },
+		Name:        "hsm",
+		Migrations:  []state.Migration{{Number: 750, SQL: schema}},
+		Alterations: []state.Alteration{{Number: 850, SQL: purposesSchema}},
+		Commands:    func(r *state.Registry) { state.Handle(r, recordUses) },
 		TenantData: []state.TenantData{{Tables: "hsm_uses", Readable: "Uses of keys in HSMs and Vault: key, operation and actor",
 			Kept: "old records are pruned"}},
 	}
@@ -73,30 +63,20 @@ func recordUses(a *state.Apply, c *clusterv1.RecordHSMUses) (*clusterv1.Empty, e
 		return nil, fault.New(fault.Invalid, "bad-record", "a command records 1 to %d operations", maxBatch)
 	}
 	for n, u := range c.Uses {
-		insert := `INSERT INTO hsm_uses VALUES (?,?,?,?,?,?,?,?,?,?)`
-		values := []any{int64(a.Index), n, u.TimeMs, u.Token, u.Operation, append([]byte{}, u.KeySha256...), u.Mechanism, u.TookUs,
-			u.Problem, u.Actor}
-		if a.InForce(schemaPurposes) {
-			insert = `INSERT INTO hsm_uses VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?)`
-			values = append(values, u.KeyName, u.Object, u.Serial)
-		}
-		if _, err := a.Exec(insert, values...); err != nil {
+		if _, err := a.Exec(`INSERT INTO hsm_uses VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?)`, int64(a.Index), n, u.TimeMs, u.Token, u.Operation,
+			append([]byte{}, u.KeySha256...), u.Mechanism, u.TookUs, u.Problem, u.Actor, u.KeyName, u.Object, u.Serial); err != nil {
 			return nil, err
 		}
 	}
 	return &clusterv1.Empty{}, pruneExpired(a, len(c.Uses))
 }
 
-// pruneExpired removes expired records after some were added.
-func pruneExpired(a *state.Apply, added int) (err error) {
+// pruneExpired removes expired records after some were added. It reads only the oldest rows, because there may be one
+// command per certificate.
+func pruneExpired(a *state.Apply, added int) error {
 	expired := a.SteadyNow().Add(-keepFor).UnixMilli()
-	if a.InForce(schemaPurposes) { // read only the oldest rows, because there may be one command per certificate
-		_, err = a.Exec(`DELETE FROM hsm_uses WHERE (idx, n) IN
-			(SELECT idx, n FROM (SELECT idx, n, time FROM hsm_uses ORDER BY idx, n LIMIT ?) WHERE time < ?)`, added+pruneMore, expired)
-		return err
-	}
-	_, err = a.Exec(`DELETE FROM hsm_uses WHERE (idx, n) IN (SELECT idx, n FROM hsm_uses WHERE time < ? ORDER BY idx, n LIMIT ?)`,
-		expired, pruneAtMost)
+	_, err := a.Exec(`DELETE FROM hsm_uses WHERE (idx, n) IN
+		(SELECT idx, n FROM (SELECT idx, n, time FROM hsm_uses ORDER BY idx, n LIMIT ?) WHERE time < ?)`, added+pruneMore, expired)
 	return err
 }
 
@@ -108,26 +88,18 @@ type Use struct {
 	KeySHA256 string
 	Took      time.Duration
 	Problem   string
-	// Purpose has only the actor in a record that predates schemaPurposes.
+	// Purpose has only the actor in a record whose key_name, object and serial are empty.
 	keyring.Purpose
 }
 
 // List returns the last operations of a token, the newest first.
 func List(ctx context.Context, q state.Querier, token string, limit int) ([]Use, error) {
-	named, err := state.InForce(ctx, q, schemaPurposes)
-	if err != nil {
-		return nil, err
-	}
-	purpose := `'', '', ''`
-	if named {
-		purpose = `key_name, object, serial`
-	}
 	return state.Collect(ctx, q, func(row state.Scanner) (u Use, err error) {
 		var at, took int64
 		var key []byte
 		err = row.Scan(&at, &u.Token, &u.Operation, &key, &u.Mechanism, &took, &u.Problem, &u.Actor, &u.Key, &u.Object, &u.Serial)
 		u.Time, u.Took, u.KeySHA256 = time.UnixMilli(at).UTC(), time.Duration(took)*time.Microsecond, hex.EncodeToString(key)
 		return u, err
-	}, `SELECT time, token, operation, key, mechanism, took_us, problem, actor, `+purpose+`
+	}, `SELECT time, token, operation, key, mechanism, took_us, problem, actor, key_name, object, serial
 		FROM hsm_uses WHERE token = ? ORDER BY idx DESC, n DESC LIMIT ?`, token, limit)
 }

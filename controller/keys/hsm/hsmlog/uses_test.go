@@ -83,16 +83,11 @@ func TestRecordsExpire(t *testing.T) {
 	}
 }
 
-func TestARecordNamesOnlyTheActorUntilTheUpgradeIsFinalized(t *testing.T) {
-	old := hsmlog.Module()
-	old.Alterations = nil
-	l := statetest.New(t, old)
-	r := hsmlog.NewRecorder("csm1", l, l.Clock)
-	p := keyring.Purpose{Actor: "ada", Key: "tenants/acme/authorities/prod", Object: keyring.Certificate, Serial: "0a"}
-	r.Note(hsm.Use{Token: "a", Operation: "sign", Purpose: p})
-	if err := r.Flush(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+func TestARecordWithoutAPurposeNamesOnlyTheActor(t *testing.T) {
+	var rows statetest.Seeder
+	l := statetest.New(t, hsmlog.Module(), rows.Module())
+	rows.Insert(t, l, "hsm_uses", statetest.Row{"token": "csm1.a", "operation": "sign", "actor": "ada"})
+
 	if got := list(t, l); len(got) != 1 || got[0].Purpose != (keyring.Purpose{Actor: "ada"}) {
 		t.Errorf("%+v", got)
 	}

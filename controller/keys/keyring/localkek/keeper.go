@@ -173,11 +173,10 @@ func (k *Keeper) tryReport(ctx context.Context, actor, reason string, problem er
 // orphanedAfter is the age at which the leader finishes an interrupted replacement of the recovery share.
 const orphanedAfter = 30 * time.Second
 
-// The pauses of Run: when idle, before a retry, and during an upgrade.
+// The pauses of Run: when idle, and before a retry.
 const (
-	idlePause    = time.Minute
-	retryPause   = 5 * time.Second
-	upgradePause = time.Second
+	idlePause  = time.Minute
+	retryPause = 5 * time.Second
 )
 
 // Run maintains the key until ctx is done.
@@ -185,17 +184,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 	w := k.Store.Watch(keyring.KEKs, keyring.CustodiansName)
 	defer w.Close()
 	for {
-		pause := upgradePause
-		if known, err := k.renewalsInForce(ctx); err == nil && known {
-			pause = idlePause
-			if err := k.reconcile(ctx); err != nil || k.KEK.Sealed() {
-				pause = retryPause
-			}
-		} else if k.KEK.Sealed() { // the state cannot record the status yet, but the seal may be back
-			if err := k.retryOutsideSeals(ctx); err != nil {
-				k.Logger.Warn("the key encryption key is still sealed", "error", err)
-				pause = retryPause
-			}
+		pause := idlePause
+		if err := k.reconcile(ctx); err != nil || k.KEK.Sealed() {
+			pause = retryPause
 		}
 		select {
 		case <-ctx.Done():
@@ -204,14 +195,6 @@ func (k *Keeper) Run(ctx context.Context) error {
 		case <-k.Clock.After(pause):
 		}
 	}
-}
-
-func (k *Keeper) renewalsInForce(ctx context.Context) (known bool, err error) {
-	err = k.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		known, err = state.InForce(ctx, q, keyring.SchemaRenewals)
-		return err
-	})
-	return known, err
 }
 
 // reconcile opens or maintains the key, and reports the result.
