@@ -37,8 +37,6 @@ type Report struct {
 	Agent       *agentv1.AgentFacts
 	Instance    *agentv1.InstanceFacts
 	Stores      []*agentv1.StoreFacts
-	// SplitsClients may be set once ring.SchemaChanges is in force.
-	SplitsClients bool
 }
 
 // Encode converts the report to a command. Equal reports encode to equal bytes, so callers can skip unchanged reports.
@@ -54,10 +52,8 @@ func (r Report) Encode() (*clusterv1.AgentReported, error) {
 	if err := ring.EncodeHealth(c, r.Instance); err != nil {
 		return nil, err
 	}
-	if r.SplitsClients {
-		if err := ring.EncodeClientList(c, r.Instance.GetClients()); err != nil {
-			return nil, err
-		}
+	if err := ring.EncodeClientList(c, r.Instance.GetClients()); err != nil {
+		return nil, err
 	}
 	for _, s := range r.Stores {
 		b, err := proto.Marshal(s)

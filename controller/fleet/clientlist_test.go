@@ -20,7 +20,7 @@ func TestAConfirmedListOfClientsCountsAsSeenAgain(t *testing.T) {
 	report := func(withList bool, seen ...*agentv1.SeenClient) error {
 		w.log.Clock.Advance(time.Hour)
 		m.instance.Clients = &agentv1.ClientFacts{Time: timestamppb.New(w.log.Clock.Now()), Seen: seen}
-		c, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance, SplitsClients: true}.Encode()
+		c, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance}.Encode()
 		m.must(err)
 		if !withList {
 			c.ClientList = nil

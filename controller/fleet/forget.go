@@ -8,16 +8,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/reopening"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// schemaForget is the alteration that allows nodes and clusters to be forgotten. It changes no table.
-const schemaForget = 558
 
 // Forget deletes a removed node, or a cluster without nodes, from every list. Its certificates, moves and audit entries
 // stay, and its agents' identities stay revoked.

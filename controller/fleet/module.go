@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"github.com/cassandra-security-manager/csm/controller/fleet/enrolment"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/history"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
@@ -13,8 +12,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Module returns the tables and commands of this package (migrations 500 to 559, 1110 and 1350). Higher packages pass
-// their gates in asked to take part in moves.
+// Module returns the tables and commands of this package. Higher packages pass their gates in asked to take part in moves.
 func Module(asked ...move.Gates) state.Module {
 	g := gatedHandlers{move.AllGates(asked)}
 	return state.Module{
@@ -33,7 +31,7 @@ func Module(asked ...move.Gates) state.Module {
 		Migrations: []state.Migration{
 			{Number: 500, SQL: schema},
 			{Number: 510, SQL: trust.JoinSchema},
-			{Number: 511, SQL: tokenAgeIndexes, Opens: "indexes for fleets with thousands of join tokens"},
+			{Number: 511, SQL: tokenAgeIndexes},
 			{Number: 530, SQL: ring.ViewsSchema},
 			{Number: 531, SQL: freezeSchema},
 			{Number: 532, SQL: removal.Schema},
@@ -41,26 +39,25 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: 541, SQL: move.ProvenSchema},
 			{Number: 550, SQL: ring.LinksSchema},
 			{Number: 555, SQL: ring.HealthSchema},
-			{Number: history.Migration, SQL: history.Schema, Opens: "deletes alarms beyond the newest 1,000"},
-			{Number: SchemaPods, SQL: podTables, Opens: "nodes that join with a Kubernetes service account token"},
-			{Number: SchemaPodOptions, SQL: podOptionTables,
-				Opens: "pod rules with Services, with a pod prefix or without stored keys; a node's names and stores outlast its pod"},
-			{Number: ring.SchemaLeavers, SQL: ring.LeaversSchema, Opens: "rollouts that do not wait for nodes outside the ring"},
-			{Number: 1350, SQL: largeRingIndexes, Opens: "indexes for rings of hundreds of nodes"},
-			{Number: nodenames.SchemaShared, SQL: nodenames.SharedSchema, Opens: "names that all nodes of a cluster share"},
-			{Number: ring.SchemaLinkStages, SQL: ring.LinkStagesSchema, Opens: "rotations that close only the connections that they must, side by side"},
-			{Number: ring.SchemaChanges, SQL: ring.ClientListsSchema, Opens: "reports and restarts whose cost does not grow with the ring"},
-			{Number: ring.SchemaRepairs, Opens: "renewals, rotations and restarts on a ring that always repairs"},
+			{Number: 951, SQL: history.Schema},
+			{Number: 1210, SQL: podTables},
+			{Number: 9730, SQL: podOptionTables},
+			{Number: 556, SQL: ring.LeaversSchema},
+			{Number: 1350, SQL: largeRingIndexes},
+			{Number: 1110, SQL: nodenames.SharedSchema},
+			{Number: 9995, SQL: ring.LinkStagesSchema},
+			{Number: 9996, SQL: ring.ClientListsSchema},
+			{Number: 10050},
 			removal.EndsTable,
 			trust.DeparturesTable,
 		},
 		Alterations: []state.Alteration{
-			{Number: move.SchemaParallelAfterAbsence, Opens: "a ring that was off for months renews its nodes side by side"},
-			{Number: move.SchemaExpiredRings, Opens: "recovery of a running ring whose certificates or root have expired"},
-			{Number: schemaForget, Opens: "removal of nodes and clusters"},
-			{Number: enrolment.SchemaKeepProofs, Opens: "agents that join again while their Cassandra runs do not hold up rotations"},
-			{Number: schemaUpdateCluster, Opens: "changing a cluster's Cassandra name and region (csm cluster update)"},
-			{Number: removal.SchemaRecount, Opens: "a proposal to remove a node that was turned off right after it left the ring"},
+			{Number: 557},
+			{Number: 9611},
+			{Number: 558},
+			{Number: 559},
+			{Number: 9454},
+			{Number: 10030},
 			removal.EarlierEnds,
 		},
 		TenantData: tenantData,

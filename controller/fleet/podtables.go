@@ -1,9 +1,6 @@
 package fleet
 
-// SchemaPods is the migration that creates the tables of package pods. They belong to this module, because Forget
-// deletes their rows together with a node or cluster.
-const SchemaPods = 1210
-
+// podTables are those of package pods. They belong to this module, because Forget deletes their rows together with a node or cluster.
 // pod_joins holds the newest join of each node that is a pod.
 const podTables = `
 CREATE TABLE pod_rules (
@@ -27,9 +24,6 @@ CREATE TABLE pod_joins (
 	issued_ms INTEGER NOT NULL,
 	key_sha256 BLOB NOT NULL
 ) STRICT, WITHOUT ROWID;`
-
-// SchemaPodOptions is the migration from which pod rules have options, and a node's names and stores outlast its pod.
-const SchemaPodOptions = 9730
 
 // pod_names holds those of a node's names that came from its pod and rule, and not from a user.
 const podOptionTables = `

@@ -101,9 +101,6 @@ func (f *Fleet) readClusters(ctx context.Context, q state.Querier, where string,
 
 // countIdlePushed counts the nodes of a cluster that are between two pushes.
 func countIdlePushed(ctx context.Context, q state.Querier, cluster string) (n int, err error) {
-	if in, err := state.InForce(ctx, q, record.PushSchema); !in {
-		return 0, err
-	}
 	err = q.QueryRowContext(ctx, `SELECT count(*) FROM push_targets t CROSS JOIN nodes n ON n.name = t.node
 		JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
 		WHERE t.node BETWEEN ? AND ? AND g.state = 'active' AND g.connected = 0`, cluster+"/", cluster+"0").Scan(&n)

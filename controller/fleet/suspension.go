@@ -10,9 +10,6 @@ import (
 // setSuspensionLevel records the level of a suspension, or checks it when the node is resumed or removed. A join with a token
 // also ends a suspension, so the node's open tokens are revoked, and a new one needs the suspension's level.
 func setSuspensionLevel(a *state.Apply, c *clusterv1.SetAgentState) error {
-	if !a.InForce(restriction.Schema) {
-		return nil
-	}
 	if c.State != record.Suspended {
 		return restriction.Suspension.Lift(a, c.Node)
 	}

@@ -9,8 +9,6 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-const schemaUpdateCluster = 9454
-
 // ClusterUpdated is the audit event of UpdateCluster.
 var ClusterUpdated = events.Type{Name: "cluster.update", Severity: events.Low,
 	Doc: "The Cassandra name or the preferred region of a cluster changed."}

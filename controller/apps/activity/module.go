@@ -14,9 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Schema is the number from which the tables of this package are in force.
-const Schema = 9760
-
 // maxUses bounds the uses of one cluster.
 const maxUses = 20_000
 
@@ -52,7 +49,7 @@ var eventObserve = events.Type{Name: "database.observe", Severity: events.Low, S
 func Module() state.Module {
 	return state.Module{
 		Name:       "activity",
-		Migrations: []state.Migration{{Number: Schema, SQL: tables, Opens: "observing which permissions roles use (csm db observe)"}},
+		Migrations: []state.Migration{{Number: 9760, SQL: tables}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyObserve)
 			state.Handle(r, applyUsage)

@@ -9,25 +9,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// schemaExistingRings opens the declarations that a leader of an earlier release would misread.
-const schemaExistingRings = 9700
-
 // handedBack is reported in place of a state. It deletes the role's record.
 const handedBack = "handed-back"
 
 var eventHandBack = events.Type{Name: "database-role.hand-back", Severity: events.Low, Security: true,
 	Doc: "CSM stopped managing a role, which keeps its access."}
-
-// checkInForce refuses declarations that need schemaExistingRings before it is in force.
-func (s *Service) checkInForce(declared ...roles.Role) error {
-	for _, r := range declared {
-		isNew := r.Adopted || r.HandBack || len(r.Datacenters)+len(r.Networks) > 0 || slices.ContainsFunc(r.Grants, roles.DataGrant.Extended)
-		if isNew && !s.Store.InForce(schemaExistingRings) {
-			return state.NotUpgraded("controllers of the previous release cannot manage the role %q as it is declared", r.Name)
-		}
-	}
-	return nil
-}
 
 // Adopted reports whether the ring had the role before the file declared it.
 func (r Role) Adopted() bool { return r.desired.Adopted }

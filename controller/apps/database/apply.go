@@ -91,16 +91,16 @@ func setRole(a *state.Apply, cluster string, c *clusterv1.DatabaseRoleChange, ol
 	event := eventSet.On(name).With("role", c.Role).With("source", c.Source).With("holder", c.Holder)
 	a.Touch(state.Signalled, workSignal)
 	if found && old.Live() {
-		a.Record(event.Changed(auditValues(a, old.desired), auditValues(a, desired)))
+		a.Record(event.Changed(auditValues(old.desired), auditValues(desired)))
 		err := updateRole(a, name, `state = 'pending', status = '{}', generation = ?, spec = ?, holder = ?, expire_ms = ?`,
 			a.Index, string(c.Spec), c.Holder, c.ExpireMs)
-		if err != nil || !a.InForce(schemaPasswordTimes) {
+		if err != nil {
 			return err
 		}
 		_, err = a.Exec(`UPDATE database_roles SET status = ? WHERE name = ?`, string(encode(Progress{PasswordTime: old.PasswordTime})), name)
 		return err
 	}
-	a.Record(event.Changed(nil, auditValues(a, desired)))
+	a.Record(event.Changed(nil, auditValues(desired)))
 	a.Touch(state.Created, name)
 	if _, err := a.Exec(`DELETE FROM database_roles WHERE cluster = ? AND role = ?`, cluster, c.Role); err != nil {
 		return err
@@ -111,18 +111,18 @@ func setRole(a *state.Apply, cluster string, c *clusterv1.DatabaseRoleChange, ol
 	return err
 }
 
-func auditValues(a *state.Apply, r roles.Role) events.Values {
+func auditValues(r roles.Role) events.Values {
 	var grants []string
 	for _, g := range r.Grants {
 		on := strings.TrimSuffix(g.Keyspace+"."+g.Table, ".")
-		if g.Extended() && a.InForce(schemaExistingRings) {
+		if g.Extended() {
 			on = g.On()
 		}
 		grants = append(grants, strings.Join(g.Permissions, ",")+" on "+on)
 	}
 	values := events.Values{"login": strconv.FormatBool(r.Login), "identities": strings.Join(r.Identities, " "),
 		"memberOf": strings.Join(r.MemberOf, ", "), "grants": strings.Join(grants, "; "), "owner": r.Owner}
-	if len(r.Datacenters)+len(r.Networks) > 0 && a.InForce(schemaExistingRings) {
+	if len(r.Datacenters)+len(r.Networks) > 0 {
 		values["datacenters"], values["networks"] = strings.Join(r.Datacenters, ", "), strings.Join(r.Networks, ", ")
 	}
 	return values
@@ -178,13 +178,13 @@ func applyReport(a *state.Apply, r Role, report *clusterv1.DatabaseRoleReport) e
 	on := func(t events.Type) events.Event {
 		return t.On(r.FullName).With("role", r.Name).With("holder", r.Holder)
 	}
-	if report.State == handedBack && a.InForce(schemaExistingRings) {
+	if report.State == handedBack {
 		return applyHandBack(a, r)
 	}
 	if report.State == r.phase {
 		if len(r.Drift) == 0 && len(progress.Drift) > 0 {
 			a.Record(on(eventDrift).With("drift", strings.Join(progress.Drift, "; ")))
-		} else if r.State == Active && r.Problem == "" && progress.Problem != "" && a.InForce(schemaExistingRings) {
+		} else if r.State == Active && r.Problem == "" && progress.Problem != "" {
 			a.Record(on(eventDrift).With("drift", progress.Problem))
 		}
 		return updateRole(a, r.FullName, `status = ?`, string(report.Status))

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
@@ -122,7 +121,7 @@ func (s *Service) handOver(ctx context.Context, r *ring, node ringdb.Node, super
 	return nil
 }
 
-// redeclared adds the identity that an earlier release or Cassandra 4.1 left out, and limits that a superuser has corrected.
+// redeclared adds the identity that a stored role lacks, as one of Cassandra 4.1 does, and limits that a superuser has corrected.
 // It leaves a role with other drift alone, because declaring a role also repairs it.
 func (l bundleLogin) redeclared(actual *roles.Ring) (want roles.Role, outdated bool) {
 	want = l.desired
@@ -144,9 +143,7 @@ func (l bundleLogin) redeclared(actual *roles.Ring) (want roles.Role, outdated b
 func (s *Service) redeclare(ctx context.Context, cluster string, r Role, want roles.Role, revision uint64) error {
 	p := state.Proposal{Actor: systemActor, Tenant: resource.Segment(cluster, "tenants"), Command: &clusterv1.SetDatabaseRoles{
 		Cluster: cluster, Changes: []*clusterv1.DatabaseRoleChange{loginChange(want, r.Holder, r.ExpireTime)}}}
-	if s.Store.InForce(access.SchemaSelfRenewal) { // its expiry may have moved
-		p.Precondition = &clusterv1.Precondition{Resource: r.FullName, Revision: revision}
-	}
+	p.Precondition = &clusterv1.Precondition{Resource: r.FullName, Revision: revision} // its expiry may have moved
 	_, err := s.Log.Propose(ctx, p)
 	return err
 }

@@ -4,17 +4,14 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
-
-// schemaFormerRoles adds the roles with whose password CSM has logged in on an earlier connection. No person knows such a
-// password, so replacing it locks out no user.
-const schemaFormerRoles = record.OwnLoginsSchema
 
 // maxFormerRoles limits the roles of one cluster to those that CSM left last. An older one counts as a person's role again.
 const maxFormerRoles = 16
 
+// formerRolesTable holds the roles with whose password CSM has logged in on an earlier connection. No person knows such a
+// password, so replacing it locks out no user.
 const formerRolesTable = `
 CREATE TABLE database_former_roles (
   cluster TEXT NOT NULL,
@@ -25,10 +22,6 @@ CREATE TABLE database_former_roles (
 
 // leaveRole runs before a connection changes to the role next, which is empty if the connection ends.
 func leaveRole(a *state.Apply, cluster, next string) error {
-	if !a.InForce(schemaFormerRoles) {
-		return nil
-	}
-
 	if _, err := a.Exec(`INSERT OR REPLACE INTO database_former_roles SELECT cluster, role, ? FROM databases
 		WHERE cluster = ? AND role <> ? AND json_extract(status, '$.login') = ? AND cluster IN (SELECT name FROM clusters)`,
 		a.Index, cluster, next, LoginPassword); err != nil {
@@ -47,8 +40,8 @@ func leaveRole(a *state.Apply, cluster, next string) error {
 
 // ownsPassword reports whether a role is CSM's own by its name or from an earlier connection.
 func (s *Service) ownsPassword(ctx context.Context, cluster, role string) (bool, error) {
-	if role == DefaultRole || !s.Store.InForce(schemaFormerRoles) {
-		return role == DefaultRole, nil
+	if role == DefaultRole {
+		return true, nil
 	}
 
 	found, err := state.Select(ctx, s.Store, state.Text,

@@ -42,9 +42,6 @@ func (s *Service) checkJMX(ctx context.Context, cluster string, l Login) error {
 	if l.JMXPassword == "" {
 		return nil
 	}
-	if !s.Store.InForce(state.Release12) { // earlier controllers would drop the password
-		return state.NotUpgraded("the controllers cannot give a login to JMX yet")
-	}
 
 	present, err := s.jmxRoles(ctx, cluster)
 	if err == nil && len(present) >= maxJMXLogins {

@@ -15,12 +15,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Schema is the number from which the tables of this package are in force.
-const Schema = 1120
-
-// schemaOpenAccess numbers the tables of superusers.go and oldsessions.go. Their commands wait for state.Release13.
-const schemaOpenAccess = state.Release13 - 3
-
 const (
 	// workSignal wakes the leader when a role needs statements.
 	workSignal = "system/databaseWork"
@@ -99,15 +93,12 @@ func Module() state.Module {
 	return state.Module{
 		Name:   "database",
 		Redate: []string{state.Redate("database_roles", "create_ms", "expire_ms")},
-		Migrations: []state.Migration{{Number: Schema, SQL: tables, Opens: "Cassandra roles and grants as code (csm db)"},
-			{Number: schemaFormerRoles, SQL: formerRolesTable, Opens: "reconnecting a cluster under its previous role (csm db connect), " +
-				"and rotations that do not wait for the controllers' own certificates"},
-			{Number: schemaOpenAccess, SQL: knownSuperusersTable + oldSessionsTable,
+		Migrations: []state.Migration{{Number: 1120, SQL: tables},
+			{Number: 9860, SQL: formerRolesTable},
+			{Number: 10297, SQL: knownSuperusersTable + oldSessionsTable,
 				Opens: "alerts about unknown superusers, and closing the sessions of a replaced password"},
-			{Number: schemaSecuring, SQL: securingTables, Opens: "CSM's own superuser, and personal logins of administrators"}},
-		Alterations: []state.Alteration{{Number: schemaUpdateRole, Opens: "changing a Cassandra role that belongs to no file"},
-			{Number: schemaExistingRings, Opens: "adopting and handing back Cassandra roles, their limits, and grants on functions and MBeans"},
-			{Number: schemaPasswordTimes, Opens: "noticing an old password of a Cassandra role also after the role has changed"}},
+			{Number: 10299, SQL: securingTables, Opens: "CSM's own superuser, and personal logins of administrators"}},
+		Alterations: []state.Alteration{{Number: 9456}, {Number: 9700}, {Number: 10140}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyConnect)
 			state.Handle(r, applyDisconnect)

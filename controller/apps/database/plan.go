@@ -2,7 +2,6 @@ package database
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -32,9 +31,8 @@ type Plan struct {
 	// groups is nil if they stay.
 	groups   []byte
 	declared []roles.Role
-	// notInForce is set if the declarations must wait for an upgrade. partial is set if problems do not stop the repairs.
-	notInForce error
-	partial    bool
+	// partial is set if problems do not stop the repairs.
+	partial bool
 }
 
 // Version changes whenever applying the plan would do something else.
@@ -48,7 +46,7 @@ func (p *Plan) Refusal() error {
 	if p.partial {
 		return nil
 	}
-	return cmp.Or(refusal(p.Problems), p.notInForce)
+	return refusal(p.Problems)
 }
 
 // Plan compares a ring with a roles file, or with the file that was last applied if file is nil. It changes nothing.
@@ -86,7 +84,7 @@ func (s *Service) Plan(ctx context.Context, cluster string, file *roles.File) (*
 	for _, role := range lost {
 		p.Warnings = append(p.Warnings, role.Name+": "+describeLost(role))
 	}
-	p.cluster, p.Warnings, p.notInForce = cluster, append(p.Warnings, r.Status.Warnings...), s.checkInForce(p.declared...)
+	p.cluster, p.Warnings = cluster, append(p.Warnings, r.Status.Warnings...)
 	p.partial = repair && len(p.changes) == 0 && len(p.repairs) > 0
 	if groups := encode(append([]roles.Group{}, file.Groups...)); !bytes.Equal(groups, encode(r.Groups)) {
 		p.groups, p.Records = groups, append(p.Records, "the directory groups change")

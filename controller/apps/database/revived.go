@@ -14,9 +14,6 @@ import (
 // A restore of system_auth brings back roles, grants, identities and passwords that CSM has ended. Restored rows keep their
 // timestamps, which tell them from what an administrator has written since.
 
-// schemaPasswordTimes lets a role keep its PasswordTime when its declaration changes.
-const schemaPasswordTimes = 10140
-
 var accessRevived = health.Define(health.Kind{Type: "access-revived", Scope: health.Cluster, Severity: health.Error, Advice: true,
 	Check: health.CheckControllers,
 	Doc:   "A database role may give access that CSM has ended or never declared, as it does after a restore of Cassandra."})

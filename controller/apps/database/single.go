@@ -90,7 +90,7 @@ func (s *Service) checkLogin(ctx context.Context, cluster string, l Login) (role
 		want.Identities = nil
 	}
 	limits, err := actual.CommonLimits(want.MemberOf)
-	if err != nil && !fault.HasReason(err, "limits-unknown") { // a ring that an earlier release set up still gets bundles
+	if err != nil && !fault.HasReason(err, "limits-unknown") { // a ring whose limits CSM may not read still gets bundles
 		return want, nil, err
 	}
 	want.Datacenters, want.Networks = limits.Datacenters, limits.Networks
@@ -100,9 +100,6 @@ func (s *Service) checkLogin(ctx context.Context, cluster string, l Login) (role
 // checkRole returns a role in its normal form, with the password that it has, if the ring would accept it.
 // before is zero for a new role.
 func (s *Service) checkRole(ctx context.Context, cluster string, spec roles.Spec, before roles.Role) (roles.Role, error) {
-	if err := s.checkInForce(roles.Role{Spec: spec}); err != nil { // not in checkLogin: a renewal cannot wait for an upgrade
-		return roles.Role{}, err
-	}
 	want, actual, err := s.readFor(ctx, cluster, spec)
 	if err != nil {
 		return want, err

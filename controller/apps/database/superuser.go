@@ -18,9 +18,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// schemaSecuring numbers the tables of this file and of choices.go. Their commands wait for state.Release13.
-const schemaSecuring = state.Release13 - 1
-
 const securingTables = `
 CREATE TABLE database_superusers (
   cluster TEXT PRIMARY KEY,

@@ -14,8 +14,7 @@ import (
 
 func TestOnlyASurveyOfAllNodesShowsThatABundleWasReplaced(t *testing.T) {
 	t.Parallel()
-	replaced := state.Module{Name: "replaced", Alterations: []state.Alteration{{Number: bundle.SchemaReplaced, Opens: "replaced bundles"}}}
-	log := statetest.New(t, fleet.Module(), Module(), replaced)
+	log := statetest.New(t, fleet.Module(), Module())
 	log.Must(t, &clusterv1.CreateCluster{Name: prod, Uid: "prod", Authority: "tenants/default/authorities/main", Anchors: [][]byte{{1}}})
 	log.Must(t, connect("csm"))
 

@@ -13,8 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const schemaUpdateRole = 9456
-
 // Update lets edit change the definition of a role that belongs to no file, and waits for the ring. name is a full name.
 func (s *Service) Update(ctx context.Context, name string, edit func(*roles.Spec), actor string) (Role, error) {
 	if err := s.Quorum.Linearize(ctx); err != nil { // the fields that edit leaves must be current
@@ -87,6 +85,6 @@ func applyUpdateRole(a *state.Apply, c *clusterv1.UpdateDatabaseRole) (*clusterv
 	}
 	a.Touch(state.Signalled, workSignal)
 	a.Record(eventSet.On(c.Name).With("role", old.Name).With("source", FromAPI).
-		Changed(auditValues(a, old.desired), auditValues(a, desired)))
+		Changed(auditValues(old.desired), auditValues(desired)))
 	return &clusterv1.Empty{}, updateRole(a, c.Name, `state = 'pending', status = '{}', generation = ?, spec = ?`, a.Index, string(c.Spec))
 }

@@ -16,13 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const (
-	// schemaGateways is the migration from which gateways exist.
-	schemaGateways = 1111
-	// schemaUpdates is the alteration since which a gateway can be changed. It changes no table.
-	schemaUpdates = 9402
-)
-
 // A cluster with a gateway cannot be forgotten.
 const schema = `
 CREATE TABLE gateways (
@@ -65,12 +58,12 @@ var Kind = &stored.Kind[Gateway]{
 func Module() state.Module {
 	return Kind.AddTo(state.Module{
 		Name:        "gateway",
-		Migrations:  []state.Migration{{Number: schemaGateways, SQL: schema, Opens: "gateways for Secure Connect Bundles (csm gateway)"}},
-		Alterations: []state.Alteration{{Number: schemaUpdates, Opens: "changing a gateway"}},
+		Migrations:  []state.Migration{{Number: 1111, SQL: schema}},
+		Alterations: []state.Alteration{{Number: 9402}},
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, schemaGateways, created, create)
-			stored.Handle(r, schemaUpdates, updated, update)
-			stored.Handle(r, schemaGateways, deleted, stored.Deleter[*clusterv1.DeleteGateway](Kind))
+			stored.Handle(r, created, create)
+			stored.Handle(r, updated, update)
+			stored.Handle(r, deleted, stored.Deleter[*clusterv1.DeleteGateway](Kind))
 		},
 	})
 }

@@ -57,9 +57,6 @@ const blockedKeys = `SELECT key_sha256, tenant FROM tenant_compromised_keys UNIO
 
 // RevokeExposed revokes the exposure of all compromised keys. The leader runs it, so it follows a revocation by any route.
 func RevokeExposed(ctx context.Context, env feature.Env, issuer *issuance.Issuance) error {
-	if !env.Store.InForce(Schema) {
-		return nil
-	}
 	e, err := readExposure(ctx, env.Store, blockedKeys, env.Clock.Now().UnixMilli())
 	if err != nil {
 		return err

@@ -25,7 +25,7 @@ type Holder struct {
 	// Name is tenants/T/applications/A/holders/ID. Bundle is a full name, or empty.
 	Name, Bundle string
 	Lineage
-	// Location is HOST:PATH as the holder reports it. It is empty for an older csm, and in a tenant that is bound to regions.
+	// Location is HOST:PATH as the holder reports it. It is empty if the holder sent none, and in a tenant that is bound to regions.
 	Location string
 	// SHA256 and KeySHA256 identify the certificate in use.
 	SHA256, KeySHA256   []byte
@@ -129,11 +129,8 @@ func nameOfActor(tenant, actor string) (name string, isHolder bool) {
 	return Kind.Name(access.ApplicationName(tenant, application), id), true
 }
 
-// All returns the holders of all tenants. There are none until the upgrade is finalized.
+// All returns the holders of all tenants.
 func All(ctx context.Context, store *state.Store) ([]Holder, error) {
-	if !store.InForce(Schema) {
-		return nil, nil
-	}
 	return Kind.All(ctx, store)
 }
 

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
@@ -27,18 +26,11 @@ type Lineage struct {
 	Requester string
 }
 
-// renewedByEarlierRelease is an SQL condition on a certificate. The actor of such a renewal is the previous certificate.
+// renewedByEarlierRelease is an SQL condition on a certificate. It selects the stored renewals whose actor is the previous
+// certificate, and not a holder.
 const renewedByEarlierRelease = `actor LIKE 'tenants/%/certificates/%'`
 
-// HeldSQL returns an SQL condition on the table certificates: holders account for the row, so its names need not be followed.
-func HeldSQL(store *state.Store) string {
-	if !store.InForce(Schema) {
-		return `false`
-	}
-	return Held
-}
-
-// Held is HeldSQL for a store that has the tables.
+// Held is an SQL condition on the table certificates: holders account for the row, so its names need not be followed.
 const Held = `EXISTS (SELECT 1 FROM lineages WHERE lineages.sha256 = certificates.sha256 AND held)`
 
 // Tag returns what the serial numbers of the lineage's renewals have in common.
@@ -106,7 +98,7 @@ func ErrRevoked() error {
 
 // Guard is the ledger.Guard that records lineages. It refuses a renewal whose lineage has ended since the signer looked.
 func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
-	if c.Tenant == "" || c.Node != "" || !a.InForce(Schema) {
+	if c.Tenant == "" || c.Node != "" {
 		return nil
 	}
 	name, isHolder := nameOfActor(c.Tenant, a.Envelope.GetActor())
@@ -126,9 +118,6 @@ func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 
 // recordOrigin remembers the user behind a certificate that may renew itself, because an API key or a user's name may not last.
 func recordOrigin(a *state.Apply, c *clusterv1.RecordCertificate) error {
-	if !a.InForce(access.SchemaSelfRenewal) {
-		return nil
-	}
 	renews, err := state.Recall(a, "self-renewal "+c.Tenant, func() (renews bool, err error) {
 		err = a.QueryRow(`SELECT EXISTS (SELECT 1 FROM applications WHERE scope = ? AND self_renewal)`,
 			resource.Tenant(c.Tenant)).Scan(&renews)

@@ -7,16 +7,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
-	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// Schema is the migration that creates the tables.
-const Schema = ledger.CompromiseSignals
 
 const schema = `
 CREATE TABLE holders (
@@ -85,14 +81,12 @@ func fromLedger(column string) string {
 // Module returns the tables and commands. The ledger's module also needs Guard.
 func Module() state.Module {
 	return Kind.AddTo(state.Module{
-		Name: "holder",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema,
-			Opens: "holders of application certificates (csm app holder): self-renewal makes new keys and stops with its requester, " +
-				"and all application certificates and bundles of compromised keys are revoked"}},
+		Name:       "holder",
+		Migrations: []state.Migration{{Number: 9920, SQL: schema}},
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, Schema, events.Type{}, applyRecord)
-			stored.Handle(r, Schema, dismissed, stored.Deleter[*clusterv1.DismissHolder](Kind))
-			stored.Handle(r, Schema, events.Type{}, applyPrune)
+			stored.Handle(r, events.Type{}, applyRecord)
+			stored.Handle(r, dismissed, stored.Deleter[*clusterv1.DismissHolder](Kind))
+			stored.Handle(r, events.Type{}, applyPrune)
 			r.Routine(&clusterv1.RecordHolder{}, &clusterv1.PruneHolders{})
 			r.Complete(nameRequester)
 		},

@@ -62,7 +62,7 @@ func create(a *state.Apply, c *clusterv1.RecordHolder) (Holder, error) {
 		return Holder{}, err
 	}
 
-	// Earlier releases renewed with the same key, and recorded no lineage. After a restore, the ledger may have only the origin.
+	// A stored renewal whose actor is a certificate has the same key, and no lineage. After a restore, the ledger may have only the origin.
 	if _, err := a.Exec(`INSERT INTO lineages SELECT c.sha256, c.tenant, ?1, ?2, 1 FROM certificates own
 		JOIN certificates c ON c.key_sha256 = own.key_sha256 AND c.tenant = own.tenant AND c.subject = own.subject
 		WHERE own.sha256 IN (?1, ?3) AND (c.seq = own.seq OR c.`+renewedByEarlierRelease+`)
@@ -72,7 +72,7 @@ func create(a *state.Apply, c *clusterv1.RecordHolder) (Holder, error) {
 	return Kind.Read(a.Context(), a.Querier(), c.Name)
 }
 
-// dismissReplaced deletes the earlier record of the same files: a person has replaced them, or has upgraded a csm that sent
+// dismissReplaced deletes the earlier record of the same files: a person has replaced them, or the record has
 // no location. A holder that has made contact since this one began is another host, and stays.
 func dismissReplaced(a *state.Apply, c *clusterv1.RecordHolder) error {
 	if c.LocationHash == "" {
@@ -102,7 +102,7 @@ const (
 
 // Prune deletes expired holders that need no more alerts, and the lineages of archived certificates.
 func Prune(ctx context.Context, store *state.Store, log state.Log) error {
-	for store.InForce(Schema) {
+	for {
 		due, err := state.Select(ctx, store, state.Text,
 			`SELECT 'due' WHERE EXISTS (`+endedHolders+`) OR EXISTS (`+archivedLineages+`)`, store.SteadyTime(store.Now()).UnixMilli())
 		if err != nil || len(due) == 0 {
@@ -112,7 +112,6 @@ func Prune(ctx context.Context, store *state.Store, log state.Log) error {
 			return fmt.Errorf("prune holders: %w", err)
 		}
 	}
-	return nil
 }
 
 func applyPrune(a *state.Apply, _ *clusterv1.PruneHolders) error {

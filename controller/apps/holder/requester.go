@@ -61,10 +61,6 @@ var Holding = person.Holding{
 		if goesOn, err := state.InForce(ctx, q, state.Release13); err != nil || goesOn {
 			return nil, err
 		}
-		if on, err := state.InForce(ctx, q, Schema); err != nil || !on {
-			return []string{"the self-renewal of files that the user requested, but only once the upgrade is finalized"}, err
-		}
-
 		all, err := Kind.Where(ctx, q, `requester = ?`, subject)
 		for _, h := range slices.DeleteFunc(all, Holder.IsRevoked) {
 			lines = append(lines, h.DescribeRenewal())

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -14,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// PendingExposure returns what RevokeExposed will revoke once the upgrade is finalized. It also reads the revocations
-// themselves, because the first release did not block their keys.
+// PendingExposure returns what RevokeExposed will revoke in a state that has just been converted. It changes nothing. It also
+// reads the revocations themselves, because a stored revocation may have no block of its key.
 func PendingExposure(ctx context.Context, store state.Viewer, now time.Time) (Exposure, error) {
 	return readExposure(ctx, store, blockedKeys+` UNION SELECT key_sha256, tenant FROM certificates
 		WHERE state = 'revoked' AND state <> 'active' AND key_sha256 <> x'' AND reason = ?2`, now.UnixMilli(), uint32(ledger.KeyCompromise))
@@ -30,13 +29,9 @@ const renewable = `SELECT ` + certificateName + `, subject, not_after FROM certi
 	AND 'tenants/' || tenant IN (SELECT scope FROM applications WHERE self_renewal) GROUP BY tenant, key_sha256, subject)
 	ORDER BY ` + renewedByEarlierRelease + ` DESC, not_after, seq LIMIT ?`
 
-// DescribePendingStops returns a plan's line for each certificate that cannot renew itself once the upgrade is finalized,
-// because its requester has left. It reads the ledger, because no holder has a record yet.
+// DescribePendingStops returns a plan's line for each certificate that cannot renew itself in a state that has just been converted,
+// because its requester has left. It reads the ledger, because such a state may have no record of a holder.
 func DescribePendingStops(ctx context.Context, q state.Querier, now time.Time) (lines []string, _ error) {
-	if on, err := state.InForce(ctx, q, access.SchemaSelfRenewal); err != nil || !on {
-		return nil, err
-	}
-
 	all, err := state.Collect(ctx, q, func(row state.Scanner) (c ledger.Certificate, err error) {
 		err = row.Scan(&c.Name, &c.Subject, state.Millis(&c.NotAfter))
 		return c, err

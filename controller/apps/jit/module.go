@@ -12,11 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const (
-	schemaAccessRequests = 1121
-	// keepFor is how long a request stays listed. The audit log keeps the history.
-	keepFor = 90 * 24 * time.Hour
-)
+// keepFor is how long a request stays listed. The audit log keeps the history.
+const keepFor = 90 * 24 * time.Hour
 
 const tables = `
 CREATE TABLE access_requests (
@@ -42,7 +39,7 @@ var Events = []events.Type{eventGrant}
 func Module() state.Module {
 	return state.Module{
 		Name:       "jit",
-		Migrations: []state.Migration{{Number: schemaAccessRequests, SQL: tables, Opens: "temporary access to a ring (csm db access)"}},
+		Migrations: []state.Migration{{Number: 1121, SQL: tables}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyRecord)
 			r.Audit(&clusterv1.RecordAccessRequest{}, eventGrant)

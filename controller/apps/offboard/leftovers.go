@@ -35,9 +35,6 @@ type orphan struct{ label, command string }
 // orphanConditions returns at most one condition for each cluster.
 func (s Service) orphanConditions(ctx context.Context) ([]health.Condition, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (out []health.Condition, _ error) {
-		if on, err := state.InForce(ctx, q, database.Schema); !on {
-			return nil, err
-		}
 		clusters, err := state.Collect(ctx, q, state.Text, `SELECT DISTINCT b.cluster FROM bundles b LEFT JOIN applications a
 			ON a.name = b.application WHERE b.application <> '' AND coalesce(a.create_time > b.created_ms, true) ORDER BY 1`)
 		if err != nil {

@@ -18,9 +18,6 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Both come into force before state.Release13, from which on the tables are used.
-const schemaTables, schemaEarlierLeavers = 10286, 10287
-
 // deleted_applications holds an application until its certificates are revoked. names is an rbac.Application in JSON.
 // earlier_leavers holds the accounts that had ended when the upgrade to 1.3 was finalized. Package holder reads it too.
 const tables = `
@@ -51,9 +48,9 @@ const deletedSignal = "system/deletedApplications"
 func Module() state.Module {
 	return state.Module{
 		Name: "offboard",
-		Migrations: []state.Migration{{Number: schemaTables, SQL: tables,
+		Migrations: []state.Migration{{Number: 10286, SQL: tables,
 			Opens: "deleting an application ends its bundles, certificates and database roles"}},
-		Alterations: []state.Alteration{{Number: schemaEarlierLeavers, SQL: noteEarlierLeavers,
+		Alterations: []state.Alteration{{Number: 10287, SQL: noteEarlierLeavers,
 			Opens: "the files of applications go on renewing when the person who requested them leaves"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, state.Release13, applyFinish)

@@ -37,14 +37,6 @@ func (h *Holder) readLineage(ctx context.Context, q state.Querier, relative stri
 	return err
 }
 
-// actor is the certificate until the upgrade is finalized.
-func (h *Holder) actor() string {
-	if h.Name == "" {
-		return h.record.Name
-	}
-	return holder.Actor(h.Name)
-}
-
 // contactDue is also true for a holder without a record, and for the first contact after a restore.
 func (h *Holder) contactDue(now time.Time) bool {
 	return now.Sub(h.stored.ContactTime) >= holder.ContactEvery || h.stored.ContactTime.Before(h.restore.Time)
@@ -53,8 +45,6 @@ func (h *Holder) contactDue(now time.Time) bool {
 // recordBehind reports whether a confirmation would change the holder's record.
 func (h *Holder) recordBehind(now time.Time) bool {
 	switch {
-	case h.Name == "":
-		return false
 	case h.stored.Certificate() != h.record.Name:
 		return true
 	case h.stored.OtherCopyFails(now):
@@ -82,7 +72,7 @@ func (s *Service) recordContact(ctx context.Context, h *Holder, c *clusterv1.Rec
 		c.Location, c.Problem = "", ""
 	}
 
-	_, err = s.Log.Propose(ctx, state.Proposal{Command: c, Actor: h.actor(), Tenant: h.record.Tenant})
+	_, err = s.Log.Propose(ctx, state.Proposal{Command: c, Actor: holder.Actor(h.Name), Tenant: h.record.Tenant})
 	return err
 }
 
@@ -109,7 +99,7 @@ func (s *Service) Report(ctx context.Context, h *Holder, code, message string) e
 	return s.recordContact(ctx, h, &clusterv1.RecordHolder{ProblemCode: printable(code, 64), Problem: printable(message, 400)})
 }
 
-// NoteRefusal reports a failure for a csm of an earlier release, which sends no reports. It returns the failure.
+// NoteRefusal reports a failure for a client without a location, which sends no reports. It returns the failure.
 func (s *Service) NoteRefusal(ctx context.Context, h *Holder, failure error) error {
 	if failure == nil || h.location != "" || state.OnlyTries(ctx) {
 		return failure

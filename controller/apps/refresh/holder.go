@@ -29,7 +29,7 @@ const maxWithdrawn = 64
 
 // Holder is a certificate at a location that asks about its renewal.
 type Holder struct {
-	// Name is the full name of its record. It is empty until the upgrade is finalized.
+	// Name is the full name of its record. It may be empty if Refusal is set.
 	Name string
 	// Refusal says why it may not renew. It may then only be passed to Report and NoteRefusal.
 	Refusal error
@@ -68,7 +68,7 @@ type Contact struct {
 	// Certificate is the full name of Leaf, whose key the caller has proved.
 	Certificate string
 	Leaf        *x509.Certificate
-	// Location is empty for a csm of an earlier release.
+	// Location is empty if the client sent none.
 	Location string
 	// Cluster is a full name whose CAs it also wants to trust, or empty. A bundle has its own cluster.
 	Cluster string
@@ -94,7 +94,7 @@ func (s *Service) Holder(ctx context.Context, c Contact) (h *Holder, err error) 
 
 	return h, s.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		h.Refusal = cmp.Or(h.Refusal, h.readTerms(ctx, q, c.Cluster, s.Clock.Now()))
-		if h.restore, err = restored.Read(ctx, q); err != nil || !s.Store.InForce(holder.Schema) {
+		if h.restore, err = restored.Read(ctx, q); err != nil {
 			return err
 		}
 		if h.lost && h.restore.Held { // the renewal would be refused
@@ -122,7 +122,7 @@ func (h *Holder) readTerms(ctx context.Context, q state.Querier, cluster string,
 	return h.readIssuer(ctx, q)
 }
 
-// checkNotRevoked looks at all certificates of the key, because the renewals of earlier releases have no lineage.
+// checkNotRevoked looks at all certificates of the key, because a stored renewal whose actor is a certificate has no lineage.
 func (s *Service) checkNotRevoked(ctx context.Context, c *ledger.Certificate) error {
 	revoked, more, err := s.Ledger.List(ledger.OptionalBodies(ctx),
 		ledger.Filter{Tenant: c.Tenant, Key: c.KeySHA256, State: ledger.Revoked}, ledger.Page{Size: 1000})

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
@@ -36,9 +37,9 @@ func (s *Service) Issue(ctx context.Context, h *Holder, csr []byte) ([][]byte, e
 		return nil, err
 	}
 	newKey := !bytes.Equal(asked.RawSubjectPublicKeyInfo, h.leaf.RawSubjectPublicKeyInfo)
-	if newKey && h.Name == "" || !bytes.Equal(asked.RawSubject, h.leaf.RawSubject) || len(asked.Extensions) > 0 {
+	if !bytes.Equal(asked.RawSubject, h.leaf.RawSubject) || len(asked.Extensions) > 0 {
 		return nil, fault.New(fault.Invalid, "not-a-renewal", "the request differs from the certificate that it renews").
-			Do("send a request with the same subject and without extensions; a new key needs a finalized upgrade")
+			Do("send a request with the same subject and without extensions")
 	}
 	if err := s.checkCount(ctx, h); err != nil {
 		return nil, err
@@ -66,12 +67,11 @@ func (s *Service) Issue(ctx context.Context, h *Holder, csr []byte) ([][]byte, e
 		return nil, err
 	}
 
-	if h.Name != "" { // holder.Guard takes the lineage from the record
-		if err := s.recordContact(ctx, h, &clusterv1.RecordHolder{}); err != nil {
-			return nil, err
-		}
-		r.Actor, r.SerialTag = h.actor(), h.lineage.Tag()
+	// holder.Guard takes the lineage from the record.
+	if err := s.recordContact(ctx, h, &clusterv1.RecordHolder{}); err != nil {
+		return nil, err
 	}
+	r.Actor, r.SerialTag = holder.Actor(h.Name), h.lineage.Tag()
 	issued, err := s.Issuance.Issue(ctx, r)
 	if fault.HasReason(err, "validity-too-long") || fault.HasReason(err, "validity-too-short") { // the template has changed
 		r.Validity = 0
@@ -113,7 +113,7 @@ func (s *Service) validOfKey(ctx context.Context, h *Holder) ([]ledger.Certifica
 // WantsNewKey is false if the key also has a certificate for another purpose, which may need the same key file.
 func (s *Service) WantsNewKey(ctx context.Context, h *Holder) (bool, error) {
 	ofKey, err := s.validOfKey(ctx, h)
-	return h.Name != "" && !slices.ContainsFunc(ofKey, func(c ledger.Certificate) bool {
+	return !slices.ContainsFunc(ofKey, func(c ledger.Certificate) bool {
 		return c.State == ledger.Active && (c.Subject != h.record.Subject || c.Template != h.record.Template)
 	}), err
 }
@@ -156,7 +156,7 @@ func (s *Service) extendBundle(ctx context.Context, h *Holder, trusted []string)
 	}
 
 	c := h.record
-	_, err := s.Log.Propose(ctx, state.Proposal{Actor: h.actor(), Tenant: c.Tenant, Command: &clusterv1.ExtendBundleVersion{
+	_, err := s.Log.Propose(ctx, state.Proposal{Actor: holder.Actor(h.Name), Tenant: c.Tenant, Command: &clusterv1.ExtendBundleVersion{
 		Name: h.bundle.Name, Number: h.version.Number, Previous: h.version.Certificate, Certificate: c.Name,
 		Authority: resource.Parent(c.Issuer), NotAfterMs: c.NotAfter.UnixMilli(),
 		// Alerts start at this time. The holder gets a tenth of the remaining lifetime to renew without one.

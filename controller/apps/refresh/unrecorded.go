@@ -31,7 +31,7 @@ func errUnknown(tenant string) error {
 func (s *Service) LostIssuer(ctx context.Context, tenant string, leaf *x509.Certificate) (string, error) {
 	issuers, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]authority.Issuer, error) {
 		restore, err := restored.Read(ctx, q)
-		if err != nil || !leaf.NotBefore.Before(restore.Time) || !s.Store.InForce(holder.Schema) {
+		if err != nil || !leaf.NotBefore.Before(restore.Time) {
 			return nil, err
 		}
 		return authority.ReadIssuers(ctx, q, state.Below("name"), resource.Tenant(tenant))

@@ -15,9 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+// Bounds for one cluster. Older closed reviews are deleted; their decisions stay in the audit log.
 const (
-	schemaReviews = 1122
-	// Bounds for one cluster. Older closed reviews are deleted; their decisions stay in the audit log.
 	maxOpen   = 5
 	maxClosed = 50
 )
@@ -71,7 +70,7 @@ var Events = []events.Type{eventStart, eventDecide, eventClose}
 func Module() state.Module {
 	return state.Module{
 		Name:       "review",
-		Migrations: []state.Migration{{Number: schemaReviews, SQL: tables, Opens: "access reviews (csm db review)"}},
+		Migrations: []state.Migration{{Number: 1122, SQL: tables}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyStart)
 			state.Handle(r, applyDecide)

@@ -232,7 +232,7 @@ func (l overtaken) Propose(ctx context.Context, p state.Proposal) (state.Result,
 
 func TestNoOrderIsStoredWhoseRequestWasNotCheckedAgainstItsTicket(t *testing.T) {
 	const corp = "tenants/default/authorities/corp"
-	w := newWorld(t, orders.Module())
+	w := newWorld(t)
 	_, err := w.cas.Pin(t.Context(), corp, []*x509.Certificate{signertest.NewRoot(t, "Company", w.log.Clock.Now()).Certificate}, ann)
 	w.must(err)
 	setSubject := func(subject string) {

@@ -19,7 +19,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -48,9 +47,7 @@ type pusher struct {
 	resumed bool
 	// heldTarget is the hash of the target that the agent had at Hello. ringSum is the hash of its last ring view.
 	heldTarget, ringSum []byte
-	// takesHashes is Control.takes_hashes. clientsSum is the hash of the agent's last list of clients, and clients is that list
-	// until the state has it.
-	takesHashes         bool
+	// clientsSum is the hash of the agent's last list of clients, and clients is that list until the state has it.
 	clientsSum, clients []byte
 
 	lastTarget sum
@@ -103,9 +100,8 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 		return fault.New(fault.Refused, "protocol-newer", "the agent speaks version %d of the protocol, this controller %d", v, Protocol).
 			Do("update the controllers before the agents")
 	}
-	takesHashes := s.Store.InForce(ring.SchemaChanges)
 	report, err := fleet.Report{UID: c.UID, Incarnation: c.Incarnation, Agent: hello.Agent, Instance: hello.Instance,
-		Stores: hello.Stores, SplitsClients: takesHashes}.Encode()
+		Stores: hello.Stores}.Encode()
 	if err != nil {
 		return err
 	}
@@ -120,7 +116,7 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	defer func() { s.closeSession(x, connected) }()
 	p := &pusher{s: s, x: x, stream: stream, at: map[string]time.Time{}, reported: sumOfReport(report), reportedAt: s.Clock.Now(),
 		region: hello.GetAgent().GetChoice().GetRegion(), heldTarget: hello.TargetSha256, ringSum: report.RingSha256,
-		takesHashes: takesHashes, clientsSum: report.ClientListSha256}
+		clientsSum: report.ClientListSha256}
 	p.watchTarget(leafNames(c.Node, hello.Stores))
 	p.watches.proofs = s.Store.Watch(record.ProofSignal(c.Node))
 	defer p.close()
@@ -185,7 +181,7 @@ func (p *pusher) run(ctx context.Context) error {
 	defer stopRelays()
 
 	if err := p.sendControl(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()), KeepsRing: true,
-		TakesHashes: p.takesHashes}); err != nil {
+		TakesHashes: true}); err != nil {
 		return err
 	}
 	for _, push := range []func(context.Context) error{p.checkIdentity, p.pushSystemCA, p.pushTarget, p.pushProofs, p.pushControllers} {
@@ -255,8 +251,7 @@ func (p *pusher) handleMessage(ctx context.Context, r received) error {
 		delete(p.at, "return")
 		poke(p.x.places)
 	}
-	report, err := fleet.Report{UID: p.x.UID, Incarnation: p.x.Incarnation, Agent: m.Agent, Instance: m.Instance, Stores: m.Stores,
-		SplitsClients: p.takesHashes}.Encode()
+	report, err := fleet.Report{UID: p.x.UID, Incarnation: p.x.Incarnation, Agent: m.Agent, Instance: m.Instance, Stores: m.Stores}.Encode()
 	if err != nil {
 		return err
 	}

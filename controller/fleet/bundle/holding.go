@@ -21,17 +21,9 @@ func Holding(endRole EndRole) person.Holding {
 			return err
 		},
 		Describe: func(ctx context.Context, q state.Querier, subject, _ string) (lines []string, _ error) {
-			revokes, err := state.InForce(ctx, q, person.Schema)
-			if err != nil {
-				return nil, err
-			}
-			how := " is revoked"
-			if !revokes {
-				how = ", but only at its expiry, because the upgrade is not finalized"
-			}
 			held, err := temporaryOf(ctx, q, subject)
 			for _, b := range held {
-				lines = append(lines, "the temporary access "+b.Name+how)
+				lines = append(lines, "the temporary access "+b.Name+" is revoked")
 			}
 			return lines, err
 		},

@@ -6,12 +6,6 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// From Schema on, controllers can make bundles.
-const Schema = 1100
-
-// schemaLeaked adds the column of Version.Leaked. state.Release13 implies it.
-const schemaLeaked = 10285
-
 // EndingSignal is the resource that changes whenever a version starts to end.
 const EndingSignal = "system/endingBundles"
 
@@ -90,8 +84,8 @@ func Module(endRole EndRole) state.Module {
 	e := ender{endRole}
 	return state.Module{
 		Name:       "bundle",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "Secure Connect Bundles (csm bundle)"}},
-		Alterations: []state.Alteration{{Number: schemaLeaked, Opens: "replacing a leaked bundle without an outage (`csm bundle renew --leaked`)",
+		Migrations: []state.Migration{{Number: 1100, SQL: schema}},
+		Alterations: []state.Alteration{{Number: 10285, Opens: "replacing a leaked bundle without an outage (`csm bundle renew --leaked`)",
 			SQL: `ALTER TABLE bundle_versions ADD COLUMN leaked INTEGER NOT NULL DEFAULT 0`}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyBegin)

@@ -49,9 +49,6 @@ func ListEnding(ctx context.Context, q state.Querier) ([]Bundle, error) {
 
 // AnyDue reports whether ExpireBundles has something to do.
 func AnyDue(ctx context.Context, q state.Querier, now, steady time.Time) (due bool, err error) {
-	if on, err := state.InForce(ctx, q, Schema); err != nil || !on {
-		return false, err
-	}
 	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM bundle_versions v WHERE `+overdue+`)
 		OR EXISTS (SELECT 1 FROM bundle_versions v WHERE `+forgettable+`)`,
 		now.UnixMilli(), steady.Add(-keepEnded).UnixMilli(), steady.UnixMilli()).Scan(&due)
@@ -66,11 +63,8 @@ func SealedFile(ctx context.Context, q state.Querier, name string, number uint32
 
 // ByLink returns the version that a link downloads, given the SHA-256 of its token.
 func ByLink(ctx context.Context, q state.Querier, sum []byte, now time.Time) (name string, number uint32, err error) {
-	found, err := state.InForce(ctx, q, Schema)
-	if err == nil && found {
-		found, err = state.Found(q.QueryRowContext(ctx, `SELECT bundle, number FROM bundle_versions
-			WHERE link_sha256 = ? AND link_end_ms > ?`, sum, now.UnixMilli()).Scan(&name, &number))
-	}
+	found, err := state.Found(q.QueryRowContext(ctx, `SELECT bundle, number FROM bundle_versions
+		WHERE link_sha256 = ? AND link_end_ms > ?`, sum, now.UnixMilli()).Scan(&name, &number))
 	if err == nil && !found {
 		err = fault.New(fault.NotFound, "no-link", "this link is unknown, has expired or was already used").
 			Do("ask the owner of the bundle for a new link")
@@ -78,11 +72,8 @@ func ByLink(ctx context.Context, q state.Querier, sum []byte, now time.Time) (na
 	return name, number, err
 }
 
-// selectBundles reads the versions v of bundles b that match a condition. Before Schema is in force, there are none.
+// selectBundles reads the versions v of bundles b that match a condition.
 func selectBundles(ctx context.Context, q state.Querier, where string, args ...any) (out []Bundle, err error) {
-	if on, err := state.InForce(ctx, q, Schema); err != nil || !on {
-		return nil, err
-	}
 	leaked := "false"
 	if on, err := state.InForce(ctx, q, state.Release13); err != nil {
 		return nil, err

@@ -9,23 +9,16 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// From SchemaReplaced on, a rotation does not wait for a version that the application has replaced. It changes no table.
-const SchemaReplaced = 10005
-
 // UseMargin is a little more than the five minutes to which a last use is recorded.
 const UseMargin = 7 * time.Minute
 
 // Uses holds when each version of a bundle last had a session, by its number.
 type Uses map[uint32]time.Time
 
-// ReadUses returns nil before SchemaReplaced. Apply reads it.
+// ReadUses returns the last uses of the versions of a bundle. Apply reads it.
 //
 // It returns no uses unless the last survey read every node, because an old version may have its sessions on the others.
 func ReadUses(ctx context.Context, q state.Querier, b Bundle) (Uses, error) {
-	if in, err := state.InForce(ctx, q, SchemaReplaced); !in {
-		return nil, err
-	}
-
 	uses := Uses{}
 	if len(b.Versions) < 2 { // nothing can have replaced it
 		return uses, nil

@@ -10,10 +10,6 @@ import (
 // IsSpare reports whether a script has got this bundle without asking for it, and nothing shows that it is in use. Scripts that are
 // older than such bundles must still be able to rotate and to disconnect. Apply reads it.
 func IsSpare(ctx context.Context, q state.Querier, b Bundle) (isSpare bool, err error) {
-	if in, err := state.InForce(ctx, q, state.Release12); !in {
-		return false, err
-	}
-
 	// From release 1.3 on, applications may renew by default, so only a host that does so shows a use.
 	renews, subject := `applications WHERE name = ?3 AND self_renewal`, b.Application
 	if is13, err := state.InForce(ctx, q, state.Release13); err != nil {

@@ -80,10 +80,6 @@ func SameRing(a *state.Apply, cluster string, i *agentv1.InstanceFacts) error {
 		Do("check cluster_name in cassandra.yaml and the cluster that the agent is to join")
 }
 
-// SchemaKeepProofs is the alteration that keeps a node's proofs if its agent rejoins while Cassandra keeps running.
-// Without the proofs, the node and a rotation that has issued leaves would block each other. It changes no table.
-const SchemaKeepProofs = 559
-
 // endPreviousIncarnation ends the node's previous incarnation: it revokes the identity, lapses the claims and deletes the store
 // records. If the same Cassandra keeps running, the store records stay. Those that contradict the new agent's report
 // are dropped later.
@@ -112,7 +108,8 @@ func forgetFiles(a *state.Apply, e Join) error {
 	if e.KeepsVolume {
 		return keepStores(a, e.Node)
 	}
-	if e.Running && !e.Replaces && a.InForce(SchemaKeepProofs) {
+	if e.Running && !e.Replaces {
+		// The proofs stay: without them, the node and a rotation that has issued leaves would block each other.
 		// The new agent has no record of the files, so it has to write them again, outside any plan.
 		_, err := a.Exec(`UPDATE stores SET generation = ?, reason = 'joined again', wish_move = 0, plan_hash = NULL WHERE node = ?`,
 			a.Index, e.Node)

@@ -9,9 +9,6 @@ import (
 // keepAlarms is how many alarms stay in the state. The audit log has all of them.
 const keepAlarms = 1000
 
-// Migration is the number of the migration that creates Schema.
-const Migration = 951
-
 // Schema counts the pruned alarms, so that the metric of alarms never decreases. A decrease would look like a restart.
 const Schema = `
 CREATE TABLE pruned_alarms (
@@ -22,9 +19,6 @@ CREATE TABLE pruned_alarms (
 
 // Prune is the fleet's archive.Pruner. It deletes old alarms, and the scan results of forgotten nodes.
 func Prune(a *state.Apply) (int64, error) {
-	if !a.InForce(Migration) {
-		return 0, nil
-	}
 	forgotten, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT node FROM found_scans s
 		WHERE node LIKE 'tenants/%/clusters/%/nodes/%' AND NOT EXISTS (SELECT 1 FROM nodes WHERE name = s.node)
 		ORDER BY node LIMIT 10`)

@@ -1,6 +1,6 @@
 // Package impostor reports the valid certificates of applications and ACME accounts that have a node's name or address.
 //
-// Package issuance refuses new ones. These were issued by an earlier release, under an exception that has ended, or before the
+// Package issuance refuses new ones. These were issued by release 1.2, under an exception that has ended, or before the
 // node joined. The package stores nothing. Each controller searches the ledger once for a tenant's names, and from then on
 // reads only the certificates that are new.
 package impostor

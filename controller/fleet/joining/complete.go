@@ -18,7 +18,7 @@ var runningRings = state.Alteration{Number: 10261, Opens: "join tokens that end 
 	SQL: `ALTER TABLE node_tokens ADD COLUMN for_running_ring INTEGER NOT NULL DEFAULT 0`}
 
 func markForRunningRing(a *state.Apply, t tokenRow) error {
-	if t.method != MethodNetwork || !a.InForce(runningRings.Number) {
+	if t.method != MethodNetwork || !a.InForce(state.Release13) {
 		return nil
 	}
 
@@ -44,7 +44,7 @@ func (j *Joining) EndSpareTokens(ctx context.Context) error {
 }
 
 func (j *Joining) readSpareTokens(ctx context.Context, q state.Querier) (spare []string, err error) {
-	if known, err := state.InForce(ctx, q, runningRings.Number); err != nil || !known {
+	if known, err := state.InForce(ctx, q, state.Release13); err != nil || !known {
 		return nil, err
 	}
 	open, err := state.Collect(ctx, q, state.Text,

@@ -31,8 +31,6 @@ type newcomer struct {
 	asked  []string
 	seenBy map[string]int
 	held   map[string]ring.Peer
-	// needsOneAddress is false before release 1.2, when the peers had to know each address.
-	needsOneAddress bool
 }
 
 // confirm returns how the join was confirmed, or the doubts that an operator must decide on. It is pure.
@@ -71,7 +69,7 @@ func (n newcomer) confirm() (confirmation string, doubts []string) {
 // isSeen reports whether enough peers see the newcomer at one of its addresses.
 func (n newcomer) isSeen() bool {
 	isKnown := func(address string) bool { return !isLoopback(address) && n.seenBy[address] >= nodenames.EnoughPeers }
-	return n.needsOneAddress && slices.ContainsFunc(n.addresses, isKnown)
+	return slices.ContainsFunc(n.addresses, isKnown)
 }
 
 // isMember reports whether a member at one of the newcomer's addresses is the newcomer itself.
@@ -102,9 +100,6 @@ func shortNames(names []string) (out []string) {
 // newcomerOf reads the facts about a node that joins with a token.
 func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names nodenames.Names, i *agentv1.InstanceFacts) (n newcomer, err error) {
 	n = newcomer{addresses: names.IPs, running: i.Running, hostID: i.HostId, seenBy: map[string]int{}, held: map[string]ring.Peer{}}
-	if n.needsOneAddress, err = state.InForce(ctx, q, state.Release12); err != nil {
-		return n, err
-	}
 	if n.formerID, err = ring.HostIDOf(ctx, q, t.node); err != nil {
 		return n, err
 	}

@@ -21,8 +21,8 @@ const MethodNetwork = "network"
 
 const maxNetworkUses = 10_000
 
-// Only rows of MethodNetwork are asked for the column, so other reads work before the alteration.
-var networkTokens = state.Alteration{Number: 9950, Opens: "one join token for many hosts (csm cluster join-command --network)",
+// Only rows of MethodNetwork use the column.
+var networkTokens = state.Alteration{Number: 9950,
 	SQL: `ALTER TABLE node_tokens ADD COLUMN scope TEXT NOT NULL DEFAULT '{}'`}
 
 // NetworkTokenCreated is the audit event of a new network token.

@@ -13,7 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
-	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -248,14 +247,9 @@ func useChallenge(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.Joi
 	return nil, err
 }
 
-// nodeWithKey returns another node of the tenant that joined with a Cassandra key, or "". Earlier releases searched all tenants.
+// nodeWithKey returns another node of the tenant that joined with a Cassandra key, or "".
 func nodeWithKey(ctx context.Context, q state.Querier, node string, key []byte) (other string, _ error) {
-	within := "tenants"
-	if byTenant, err := state.InForce(ctx, q, ledger.BlocksByTenant); err != nil {
-		return "", err
-	} else if byTenant {
-		within = resource.Tenant(resource.Segment(node, "tenants"))
-	}
+	within := resource.Tenant(resource.Segment(node, "tenants"))
 	_, err := state.Found(q.QueryRowContext(ctx, `SELECT node FROM possessions WHERE `+state.Below("node")+`
 		AND cassandra_key_sha256 = ?2 AND node <> ?3 ORDER BY node LIMIT 1`, within, key, node).Scan(&other))
 	return other, err

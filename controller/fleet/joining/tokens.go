@@ -225,13 +225,10 @@ func errNoToken(name string) error {
 // maxTokens bounds the join tokens of one cluster that can still be used.
 const maxTokens = 10_000
 
-var tokenLimit = state.Alteration{Number: 9457, Opens: "a limit on the join tokens of a cluster",
+var tokenLimit = state.Alteration{Number: 9457,
 	SQL: `CREATE INDEX node_tokens_usable ON node_tokens (cluster, expires_ms) WHERE revoked = 0 AND used < uses`}
 
 func checkTokenLimit(a *state.Apply, cluster string) error {
-	if !a.InForce(tokenLimit.Number) {
-		return nil
-	}
 	var n int
 	err := a.QueryRow(`SELECT count(*) FROM node_tokens WHERE cluster = ? AND expires_ms > ? AND revoked = 0 AND used < uses`,
 		cluster, a.Now.UnixMilli()).Scan(&n)

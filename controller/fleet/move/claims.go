@@ -200,10 +200,6 @@ func lapseClaim(a *state.Apply, claim, why string) error {
 	return err
 }
 
-// SchemaParallelAfterAbsence is the alteration that lets stopped nodes renew expired certificates in parallel, for example after a
-// site was off for months. It changes no table.
-const SchemaParallelAfterAbsence = 557
-
 // mayRunInParallel reports whether an install may run in parallel, outside any wave. That is safe if no running ring depends
 // on the store: Cassandra has not started yet, or it is stopped and peers would reject its expired certificate.
 func mayRunInParallel(a *state.Apply, n record.Node, s record.Store, r *agentv1.ClaimMoveRequest) bool {
@@ -213,7 +209,7 @@ func mayRunInParallel(a *state.Apply, n record.Node, s record.Store, r *agentv1.
 	if r.Kind == agentv1.MoveKind_MOVE_KIND_FIRST {
 		return len(s.Proven) == 0
 	}
-	return r.Kind == agentv1.MoveKind_MOVE_KIND_RENEW && a.InForce(SchemaParallelAfterAbsence) && s.Expired(a.Now)
+	return r.Kind == agentv1.MoveKind_MOVE_KIND_RENEW && s.Expired(a.Now)
 }
 
 // checkNoBlocker refuses while another node of the cluster is moving, or has moved and is not proved. A lapsed claim that was

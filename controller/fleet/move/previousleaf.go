@@ -35,7 +35,7 @@ func previousLeafOf(leaf []byte, f *agentv1.StoreFacts) *PreviousLeaf {
 	return k
 }
 
-// Gone returns why the leaf cannot be restored at the given time, or zero values if it can. Earlier releases replicate the
+// Gone returns why the leaf cannot be restored at the given time, or zero values if it can. Release 1.2 replicates the
 // stored sentence, so it cannot change. needsAnchor is false if no node has to trust the leaf. It is pure.
 func (k *PreviousLeaf) Gone(now time.Time, needsAnchor bool) (stored string, shown wording.Message) {
 	switch {

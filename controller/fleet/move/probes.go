@@ -30,15 +30,9 @@ type ProbeTask struct {
 	Store string
 }
 
-// SchemaExpiredRings is the alteration that lets a running ring recover after all its certificates, or its root, have expired.
-const SchemaExpiredRings = 9611
-
 // SubstituteAuthority returns the authority whose probe certificate a prober may offer in place of its own, which has expired.
 // It returns "" for any other prober.
 func SubstituteAuthority(ctx context.Context, q state.Querier, prober string, now time.Time) (authority string, err error) {
-	if on, err := state.InForce(ctx, q, SchemaExpiredRings); err != nil || !on {
-		return "", err
-	}
 	_, err = state.Found(q.QueryRowContext(ctx, `SELECT c.authority FROM nodes n JOIN clusters c ON c.name = n.cluster
 		WHERE n.name = ? AND EXISTS (SELECT 1 FROM stores s WHERE s.node = n.name AND s.not_after_ms BETWEEN 1 AND ?)`,
 		prober, now.UnixMilli()).Scan(&authority))

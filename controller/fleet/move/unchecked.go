@@ -17,7 +17,7 @@ const enoughNeighbours = 2
 // failedNeighbours returns the neighbours that got no certificate and no refusal from a CQL port under a claim. Cassandra's nodes do
 // not use each other's CQL port, so a firewall may close it to them. It returns none for the internode port.
 func failedNeighbours(a *state.Apply, m record.Move, p *agentv1.Port) ([]string, error) {
-	if p.GetKind() != agentv1.PortKind_PORT_KIND_CQL || !a.InForce(state.Release12) {
+	if p.GetKind() != agentv1.PortKind_PORT_KIND_CQL {
 		return nil, nil
 	}
 

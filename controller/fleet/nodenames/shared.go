@@ -7,9 +7,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// SchemaShared is the migration from which the nodes of a cluster can share DNS names.
-const SchemaShared = 1110
-
 // SharedSchema holds the names under which clients reach any node of a cluster. owner is the resource that needs the name.
 const SharedSchema = `
 CREATE TABLE shared_names (owner TEXT PRIMARY KEY, cluster TEXT NOT NULL, dns TEXT NOT NULL) STRICT, WITHOUT ROWID;
@@ -29,12 +26,12 @@ func Unshare(a *state.Apply, owner string) error {
 
 // Sharers returns the owners of a cluster's shared names, sorted.
 func Sharers(ctx context.Context, q state.Querier, cluster string) ([]string, error) {
-	return readShared(ctx, q, `SELECT owner FROM shared_names WHERE cluster = ? ORDER BY owner`, cluster)
+	return state.Collect(ctx, q, state.Text, `SELECT owner FROM shared_names WHERE cluster = ? ORDER BY owner`, cluster)
 }
 
 // Shared returns the DNS names that the nodes of a cluster share, sorted.
 func Shared(ctx context.Context, q state.Querier, cluster string) ([]string, error) {
-	return readShared(ctx, q, `SELECT dns FROM shared_names WHERE cluster = ? ORDER BY dns`, cluster)
+	return state.Collect(ctx, q, state.Text, `SELECT dns FROM shared_names WHERE cluster = ? ORDER BY dns`, cluster)
 }
 
 // WithShared returns the names of a store's certificate: the node's own, and those that its cluster shares. The
@@ -48,11 +45,4 @@ func (n Names) WithShared(ctx context.Context, q state.Querier, cluster, store s
 		return n, err
 	}
 	return Names{DNS: append(shared, n.DNS...), IPs: n.IPs}.Normalise()
-}
-
-func readShared(ctx context.Context, q state.Querier, query, cluster string) ([]string, error) {
-	if inForce, err := state.InForce(ctx, q, SchemaShared); err != nil || !inForce {
-		return nil, err
-	}
-	return state.Collect(ctx, q, state.Text, query, cluster)
 }

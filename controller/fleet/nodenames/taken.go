@@ -69,12 +69,8 @@ type Taken map[string]map[string]string
 
 // TakenByTenant returns all names that FirstTaken would find, by the ID of their tenant.
 func TakenByTenant(ctx context.Context, q state.Querier) (map[string]Taken, error) {
-	query := `SELECT cluster, names FROM nodes n WHERE ` + isPresent
-	if canShare, err := state.InForce(ctx, q, SchemaShared); err != nil {
-		return nil, err
-	} else if canShare {
-		query += ` UNION ALL SELECT cluster, json_object('dns', json_array(dns)) FROM shared_names`
-	}
+	query := `SELECT cluster, names FROM nodes n WHERE ` + isPresent +
+		` UNION ALL SELECT cluster, json_object('dns', json_array(dns)) FROM shared_names`
 
 	type row struct{ cluster, column string }
 	rows, err := state.Collect(ctx, q, func(s state.Scanner) (r row, err error) {

@@ -21,7 +21,7 @@ CREATE TABLE agents (uid TEXT, incarnation INTEGER, state TEXT) STRICT;`
 func newFleet(t *testing.T) *state.Store {
 	var seeder statetest.Seeder
 	log := statetest.New(t, seeder.Module(), state.Module{Name: "fleet",
-		Migrations: []state.Migration{{Number: 500, SQL: fleetTables}, {Number: nodenames.SchemaShared, SQL: nodenames.SharedSchema}}})
+		Migrations: []state.Migration{{Number: 500, SQL: fleetTables}, {Number: 1110, SQL: nodenames.SharedSchema}}})
 
 	add := func(cluster, uid, names string) {
 		seeder.Insert(t, log, "nodes", statetest.Row{"name": cluster + "/nodes/" + uid, "cluster": cluster, "uid": uid, "incarnation": 2,

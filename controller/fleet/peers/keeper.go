@@ -43,10 +43,6 @@ type failure struct {
 
 // Upkeep creates the missing peer CAs.
 func (k *Keeper) Upkeep(ctx context.Context) error {
-	if !k.Store.InForce(authority.SchemaPeers) {
-		return nil
-	}
-
 	type cluster struct{ name, region string }
 	clusters, err := state.Select(ctx, k.Store, func(r state.Scanner) (c cluster, _ error) { return c, r.Scan(&c.name, &c.region) },
 		`SELECT name, region FROM clusters c WHERE EXISTS

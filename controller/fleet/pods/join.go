@@ -113,7 +113,7 @@ func applyJoin(a *state.Apply, c *clusterv1.JoinPod) (*clusterv1.JoinNodeReply, 
 
 // inheritsNodes reports whether a rule may replace the nodes of a previous one: that was deleted, or is for the same account.
 func inheritsNodes(a *state.Apply, rule PodRule, previous string) (bool, error) {
-	if previous == "" || !a.InForce(fleet.SchemaPodOptions) {
+	if previous == "" {
 		return false, nil
 	}
 	p, err := Rules.Read(a.Context(), a.Querier(), previous)
@@ -174,7 +174,7 @@ func enrolPod(a *state.Apply, c *clusterv1.JoinPod, node record.Node, previous n
 		return nil, err
 	}
 	// The counter of the agent's starts lives on the volume, and begins again on a new one.
-	keepsVolume := a.InForce(fleet.SchemaPodOptions) && !previous.all.Empty() && agent.GenerationCounter > node.Agent.Counter
+	keepsVolume := !previous.all.Empty() && agent.GenerationCounter > node.Agent.Counter
 	return enrolment.Enrol(a, enrolment.Join{Node: node.Name, UID: node.UID, Incarnation: node.Incarnation, Key: c.KeySha256,
 		Facts: &agent, Agent: c.Agent, Instance: c.Instance, Running: instance.Running, KeepsVolume: keepsVolume})
 }

@@ -30,13 +30,6 @@ type absentPod struct{ node, hostID string }
 
 // RemoveLeft removes and deletes the nodes of pods that a scale-down has taken out of their ring. The leader calls it.
 func (p Pods) RemoveLeft(ctx context.Context) error {
-	hasTables, err := state.Read(ctx, p.Store, func(ctx context.Context, q state.Querier) (bool, error) {
-		return state.InForce(ctx, q, fleet.SchemaPods)
-	})
-	if !hasTables {
-		return err
-	}
-
 	return errors.Join(p.revokeLeft(ctx), p.deleteLeft(ctx))
 }
 

@@ -70,7 +70,7 @@ func readNames(a *state.Apply, node string) (n nodeNames, err error) {
 		return n, err
 	}
 	found, err := state.Found(a.QueryRow(`SELECT names FROM pod_names WHERE node = ?`, node).Scan(state.JSON(&n.granted)))
-	if !found { // a join before fleet.SchemaPodOptions granted only addresses and POD.DOMAIN
+	if !found { // a stored join without this row granted only addresses and POD.DOMAIN
 		isOther := func(name string) bool { return !strings.HasPrefix(name, resource.Last(node)+".") }
 		n.granted = nodenames.Names{IPs: n.all.IPs, DNS: slices.DeleteFunc(slices.Clone(n.all.DNS), isOther)}
 	}
@@ -80,7 +80,7 @@ func readNames(a *state.Apply, node string) (n nodeNames, err error) {
 // replaceGrant records a new grant, and returns the node's names with it in place of the previous one. Names from users stay.
 func (n nodeNames) replaceGrant(a *state.Apply, node string, granted nodenames.Names) (nodenames.Names, error) {
 	column, err := granted.Column()
-	if err != nil || !a.InForce(fleet.SchemaPodOptions) {
+	if err != nil {
 		return granted, err
 	}
 	if _, err := a.Exec(`INSERT OR REPLACE INTO pod_names VALUES (?,?)`, node, column); err != nil {

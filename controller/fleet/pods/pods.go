@@ -8,7 +8,6 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored"
@@ -27,8 +26,8 @@ type Pods struct {
 // Module returns the commands of this package.
 func Module() state.Module {
 	return Rules.AddTo(state.Module{Name: "pods", Commands: func(r *state.Registry) {
-		stored.Handle(r, fleet.SchemaPods, events.Type{}, applySetRule)
-		stored.Handle(r, fleet.SchemaPods, events.Type{}, stored.Deleter[*clusterv1.DeletePodRule](Rules))
+		stored.Handle(r, events.Type{}, applySetRule)
+		stored.Handle(r, events.Type{}, stored.Deleter[*clusterv1.DeletePodRule](Rules))
 		state.Handle(r, applyJoin)
 	}})
 }

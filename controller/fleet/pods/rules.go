@@ -30,7 +30,7 @@ type RuleSpec struct {
 	RuleOptions
 }
 
-// RuleOptions are the settings that need fleet.SchemaPodOptions.
+// RuleOptions are the settings that pod_rule_options stores.
 type RuleOptions struct {
 	PodPrefix string   `json:"podPrefix,omitempty" maxLength:"63" example:"prod-dc1-" doc:"cover only pods whose names begin with this; the rule with the longest prefix wins"`
 	Services  []string `json:"services,omitempty" maxItems:"8" example:"[\"prod-dc1-service\"]" doc:"what clients dial: Services of the namespace, or full DNS names"`
@@ -64,7 +64,7 @@ var Rules = &stored.Kind[PodRule]{
 	Reasons: stored.Reasons{Missing: "no-pod-rule", TooMany: "too-many-pod-rules"},
 }
 
-// optionsColumn reads a table of its own, because pod_rules must be readable before and after an upgrade is finalized.
+// optionsColumn reads the options from their own table, in which a rule may have no row.
 const optionsColumn = `coalesce((SELECT options FROM pod_rule_options WHERE rule = name), '{}')`
 
 var objectName = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$`)
@@ -109,7 +109,7 @@ func (p Pods) SetRule(ctx context.Context, cluster, id string, spec RuleSpec, ac
 	if _, err := idtoken.New(s.KeySource(), p.Clock); err != nil {
 		return err
 	}
-	options, err := p.encodeOptions(ctx, s)
+	options, err := s.encodeOptions()
 	if err != nil {
 		return err
 	}
@@ -118,19 +118,12 @@ func (p Pods) SetRule(ctx context.Context, cluster, id string, spec RuleSpec, ac
 	return err
 }
 
-// encodeOptions returns nil for a rule that every release understands. It refuses any other until the upgrade is finalized.
-func (p Pods) encodeOptions(ctx context.Context, s RuleSpec) ([]byte, error) {
+// encodeOptions returns nil for a rule that needs no row in pod_rule_options.
+func (s RuleSpec) encodeOptions() ([]byte, error) {
 	if s.Keys != "" && s.PodPrefix == "" && len(s.Services) == 0 {
 		return nil, nil
 	}
-	return state.Read(ctx, p.Store, func(ctx context.Context, q state.Querier) ([]byte, error) {
-		if inForce, err := state.InForce(ctx, q, fleet.SchemaPodOptions); err != nil {
-			return nil, err
-		} else if !inForce {
-			return nil, state.NotUpgraded("a pod rule needs stored keys, and can have no Services or pod prefix yet")
-		}
-		return json.Marshal(s.RuleOptions)
-	})
+	return json.Marshal(s.RuleOptions)
 }
 
 func applySetRule(a *state.Apply, c *clusterv1.SetPodRule) error {
@@ -146,7 +139,7 @@ func applySetRule(a *state.Apply, c *clusterv1.SetPodRule) error {
 	if err != nil {
 		return err
 	}
-	if err := person.AddMaker(a, c.Name); err != nil || !a.InForce(fleet.SchemaPodOptions) {
+	if err := person.AddMaker(a, c.Name); err != nil {
 		return err
 	}
 	if len(c.Options) == 0 {

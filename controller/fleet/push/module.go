@@ -67,7 +67,7 @@ func Events() []events.Type {
 func Module() state.Module {
 	return state.Module{
 		Name:       "push",
-		Migrations: []state.Migration{{Number: record.PushSchema, SQL: schema, Opens: "nodes without an installed agent (csm node push)"}},
+		Migrations: []state.Migration{{Number: 1160, SQL: schema}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, setSettings)
 			state.Handle(r, deleteSettings)

@@ -10,7 +10,6 @@ import (
 	"unicode"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -47,12 +46,9 @@ func SettingsName(cluster string) string { return cluster + "/pushSettings" }
 // ReadSettings reads the settings of a cluster.
 func ReadSettings(ctx context.Context, store state.Viewer, cluster string) (Settings, error) {
 	return state.Read(ctx, store, func(ctx context.Context, q state.Querier) (s Settings, err error) {
-		found, err := state.InForce(ctx, q, record.PushSchema)
 		var text []byte
-		if found {
-			found, err = state.Found(q.QueryRowContext(ctx, `SELECT settings, sealed_key, revision FROM push_settings WHERE cluster = ?`,
-				cluster).Scan(&text, &s.sealedKey, &s.revision))
-		}
+		found, err := state.Found(q.QueryRowContext(ctx, `SELECT settings, sealed_key, revision FROM push_settings WHERE cluster = ?`,
+			cluster).Scan(&text, &s.sealedKey, &s.revision))
 		if !found {
 			return s, cmp.Or(err, errNoSettings(cluster))
 		}

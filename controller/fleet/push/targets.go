@@ -10,7 +10,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -110,9 +109,6 @@ func GetTarget(ctx context.Context, store state.Viewer, name string) (Target, er
 
 func selectTargets(ctx context.Context, store state.Viewer, where string, args ...any) ([]Target, error) {
 	return state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([]Target, error) {
-		if in, err := state.InForce(ctx, q, record.PushSchema); !in {
-			return nil, err
-		}
 		return state.Collect(ctx, q, scanTarget, `SELECT t.name, t.cluster, t.node, coalesce(n.incarnation, 0),
 			coalesce(n.incarnation, 0) = t.join_incarnation, coalesce(g.state, 'pending'), iif(g.connected, g.transition_ms, 0),
 			t.requested, t.served, t.install_agent, t.stay_until_ms, t.attempt_ms, t.success_ms, t.failures, t.reason, t.message, t.remedy,

@@ -8,9 +8,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// ReopeningsSchema is the migration of package reopening. From it on, the release of a cluster is a security event too.
-const ReopeningsSchema = 9985
-
 // NoCluster returns the error for a cluster that does not exist.
 func NoCluster(name string) error {
 	return fault.New(fault.NotFound, "no-cluster", "there is no cluster %.200q", name).Do("see `csm cluster list`")

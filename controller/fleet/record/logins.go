@@ -8,20 +8,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// OwnLoginsSchema is the migration of package database from which CSM recognizes its own logins to a cluster: it remembers
-// its former roles, and a rotation does not wait for its client certificates.
-const OwnLoginsSchema = 9860
-
 // LoginSubject returns the common name of the certificates with which the controllers log in to a cluster.
 func LoginSubject(cluster string) string { return fmt.Sprintf("csm-db.%.56s", resource.Last(cluster)) }
 
 // UnaffectedLogins returns the common names of the controllers' logins that keep working when a cluster stops trusting an
 // authority. A login follows its cluster's CA, unless its connection names an authority.
 func UnaffectedLogins(ctx context.Context, q state.Querier, cluster, authority string) (map[string]bool, error) {
-	if in, err := state.InForce(ctx, q, OwnLoginsSchema); !in {
-		return nil, err
-	}
-
 	clusters, err := state.Collect(ctx, q, state.Text, `SELECT name FROM clusters ORDER BY name`)
 	if err != nil {
 		return nil, fmt.Errorf("list the clusters: %w", err)
@@ -43,9 +35,6 @@ func UnaffectedLogins(ctx context.Context, q state.Querier, cluster, authority s
 // ForgetFormerRoles deletes CSM's former database roles with their cluster. On a new cluster of the same name, such a role may
 // belong to a person.
 func ForgetFormerRoles(a *state.Apply, cluster string) error {
-	if !a.InForce(OwnLoginsSchema) {
-		return nil
-	}
 	_, err := a.Exec(`DELETE FROM database_former_roles WHERE cluster = ?`, cluster)
 	return err
 }

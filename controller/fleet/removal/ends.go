@@ -59,7 +59,7 @@ ORDER BY g.uid, g.incarnation`}
 
 // RecordEnd stores an End, unless the upgrade is not finalized. Call it only in Apply.
 func RecordEnd(a *state.Apply, e End) error {
-	if !a.InForce(EarlierEnds.Number) {
+	if !a.InForce(state.Release13) {
 		return nil
 	}
 

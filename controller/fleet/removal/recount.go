@@ -10,16 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// From SchemaRecount on, a removal is also proposed when an unchanged view stops or begins to count. It changes no table.
-const SchemaRecount = 10030
-
 // CheckStopped proposes the removal of a node whose agent or Cassandra has just stopped, if its peers no longer list it.
 // Until now, the node's own outdated view may have spoken against that, and the peers' views will not change again.
 func CheckStopped(a *state.Apply, node string) error {
-	if !a.InForce(SchemaRecount) {
-		return nil
-	}
-
 	id, err := ring.HostIDOf(a.Context(), a.Querier(), node)
 	if err != nil || id == "" {
 		return err
@@ -48,10 +41,6 @@ func CheckStopped(a *state.Apply, node string) error {
 // CheckReturned proposes the removals that lacked a witness while the node's agent or Cassandra was away.
 // Unlike Update, it ends no proposal: after an outage, the first witness to return is alone.
 func CheckReturned(a *state.Apply, node string) error {
-	if !a.InForce(SchemaRecount) {
-		return nil
-	}
-
 	view, err := ring.ViewOf(a.Context(), a.Querier(), node)
 	if err != nil {
 		return fmt.Errorf("read the view of %s: %w", node, err)

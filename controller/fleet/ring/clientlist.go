@@ -13,9 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// From SchemaChanges on, a report may name an unchanged list of clients by its hash, and a health request may go to single nodes.
-const SchemaChanges = 9996
-
 // ClientListsSchema holds the hash of each node's newest list of clients. Its rows in clients_seen have "listed_ms" as their "last_ms",
 // and keep it while the node confirms the list.
 const ClientListsSchema = `
@@ -55,7 +52,7 @@ type clientList struct {
 }
 
 func readClientList(a *state.Apply, node string, c *clusterv1.AgentReported) (l clientList, _ error) {
-	if !a.InForce(SchemaChanges) || len(c.ClientListSha256) == 0 {
+	if len(c.ClientListSha256) == 0 {
 		return l, nil
 	}
 
@@ -74,9 +71,6 @@ func readClientList(a *state.Apply, node string, c *clusterv1.AgentReported) (l 
 
 // record must precede the writes of the report, because it reads when the previous list was last confirmed.
 func (l clientList) record(a *state.Apply, node string) error {
-	if !a.InForce(SchemaChanges) {
-		return nil
-	}
 	now := a.Now.UnixMilli()
 
 	if l.isSame {

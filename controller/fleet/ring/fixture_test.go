@@ -53,22 +53,17 @@ type storedRing struct {
 }
 
 // enrolled returns a state in which these nodes run, with connected agents that have reported nothing.
-func enrolled(t *testing.T, nodes string) *storedRing { return enrolledAt(t, state.Release12, nodes) }
-
-// enrolledAt is enrolled with the schema in force up to a number.
-func enrolledAt(t *testing.T, schema int, nodes string) *storedRing {
+func enrolled(t *testing.T, nodes string) *storedRing {
 	r := &storedRing{t: t}
 	r.Log = statetest.Released(t, state.Module{Name: "ring",
-		Migrations: []state.Migration{{Number: 500, SQL: fleetTables + ViewsSchema + LinksSchema + HealthSchema},
-			{Number: SchemaLeavers, SQL: LeaversSchema}, {Number: SchemaWideRings}, {Number: SchemaLinkStages, SQL: LinkStagesSchema},
-			{Number: SchemaChanges, SQL: ClientListsSchema}, {Number: SchemaRepairs}},
+		Migrations: []state.Migration{{Number: 500, SQL: fleetTables + ViewsSchema + LinksSchema + HealthSchema +
+			LeaversSchema + LinkStagesSchema + ClientListsSchema}},
 		Commands: func(commands *state.Registry) {
 			state.Handle(commands, func(a *state.Apply, _ *clusterv1.TermStart) (*clusterv1.Empty, error) {
 				a.Routine()
 				return &clusterv1.Empty{}, r.next(a)
 			})
 		}})
-	r.UpgradeTo(t, schema)
 
 	for _, n := range []byte(nodes) {
 		r.exec(`INSERT INTO nodes VALUES (?1, ?2, ?1, 1, x'', 1)`, nameOf(n), testCluster)

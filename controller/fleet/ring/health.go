@@ -22,9 +22,6 @@ type RingHealth struct {
 	Members []MemberHealth `json:"members"`
 	// SingleReplica lists the keyspaces that any node reports as having a single replica.
 	SingleReplica []string `json:"singleReplica,omitempty"`
-
-	// bearsRepairs is true from SchemaRepairs on.
-	bearsRepairs bool
 }
 
 // MemberHealth holds what other nodes report about a member, and the operations that its own agent reports.
@@ -104,9 +101,6 @@ func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, e
 	if err != nil {
 		return h, err
 	}
-	if h.bearsRepairs, err = state.InForce(ctx, q, SchemaRepairs); err != nil {
-		return h, err
-	}
 	if h.Members, err = membersHealth(ctx, q, cluster, all); err != nil {
 		return h, err
 	}
@@ -132,13 +126,7 @@ func membersHealth(ctx context.Context, q state.Querier, cluster string, all map
 	}
 	members, tell := membersOf(views, enrolled), indexWitnesses(views, all)
 	if len(tell.groups) > manyViews {
-		isUpgraded, err := state.InForce(ctx, q, SchemaRepairs) // Apply may store the words of a witness
-		if err != nil {
-			return nil, err
-		}
-		if isUpgraded {
-			tell.mergeViews()
-		}
+		tell.mergeViews()
 	}
 
 	for i := range members {

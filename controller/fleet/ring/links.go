@@ -30,9 +30,6 @@ CREATE TABLE link_wishes (
 CREATE INDEX link_wishes_cluster ON link_wishes (cluster, node);
 `
 
-// From SchemaLinkStages on, a rotation closes connections in stages, on several nodes at once.
-const SchemaLinkStages = 9995
-
 // LinkStagesSchema adds to the request of the same generation. "orders" is an agentv1.LinkOrders.
 const LinkStagesSchema = `
 CREATE TABLE link_orders (

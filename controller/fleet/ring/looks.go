@@ -84,8 +84,8 @@ func EncodeHealth(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) (err err
 }
 
 // dropUnsatisfiable drops the probe results that say nothing about the ring's health. If every replica of a range answered at
-// level ALL, then "unavailable" at a lower level comes from the replication strategy. Agents of the first release read
-// SimpleStrategy tables at LOCAL_QUORUM across data centres, which some ranges can never satisfy.
+// level ALL, then "unavailable" at a lower level comes from the replication strategy. For example, some ranges of a
+// SimpleStrategy table across data centres can never satisfy LOCAL_QUORUM.
 //
 // The filter runs before the command is proposed, so that controllers of both releases apply the same data.
 func dropUnsatisfiable(h *agentv1.HealthFacts) *agentv1.HealthFacts {

@@ -92,11 +92,7 @@ type indexedMembership struct {
 
 // membershipOf returns the membership of the whole ring. Caching it pays off, because a move changes no view.
 func membershipOf(ctx context.Context, q state.Querier, cluster string) (indexedMembership, error) {
-	minds, err := LeaversInForce(ctx, q)
-	if err != nil {
-		return indexedMembership{}, err
-	}
-	return derived.Summary[indexedMembership]{Name: "membership", From: []derived.Source{viewRows, enrolledNodes}, Key: fmt.Sprint(minds),
+	return derived.Summary[indexedMembership]{Name: "membership", From: []derived.Source{viewRows, enrolledNodes},
 		Build: func(ctx context.Context, q state.Querier) (r indexedMembership, err error) {
 			views, err := Views(ctx, q, cluster)
 			if err != nil {
@@ -107,9 +103,7 @@ func membershipOf(ctx context.Context, q state.Querier, cluster string) (indexed
 				return r, err
 			}
 			r.Membership, r.byNode = ringFrom(views, known), make(map[string][]int, len(known))
-			if minds {
-				r.Coordinators = findCoordinators(views, known)
-			}
+			r.Coordinators = findCoordinators(views, known)
 			for i, m := range r.Members {
 				r.byNode[m.Node] = append(r.byNode[m.Node], i)
 			}

@@ -2,7 +2,6 @@ package ring
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -18,11 +17,7 @@ type overview struct {
 }
 
 func overviewOf(ctx context.Context, q state.Querier, cluster string) (overview, error) {
-	minds, err := LeaversInForce(ctx, q)
-	if err != nil {
-		return overview{}, err
-	}
-	return derived.Summary[overview]{Name: "overview", From: []derived.Source{viewRows, enrolledNodes, joinedNodes}, Key: fmt.Sprint(minds),
+	return derived.Summary[overview]{Name: "overview", From: []derived.Source{viewRows, enrolledNodes, joinedNodes},
 		Build: func(ctx context.Context, q state.Querier) (o overview, err error) {
 			r, err := membershipOf(ctx, q, cluster)
 			if err != nil {
@@ -71,16 +66,9 @@ func IsCalm(ctx context.Context, q state.Querier, cluster string) (bool, error) 
 	if err != nil || o.unseen {
 		return false, err
 	}
-	bearsRepairs, err := state.InForce(ctx, q, SchemaRepairs)
-	if err != nil {
-		return false, err
-	}
 
-	name, holds := "troubled", func(Work) bool { return true }
-	if bearsRepairs {
-		name, holds = "troubled beyond repairs", func(w Work) bool { return !w.isRepair() }
-	}
-	troubled, err := derived.Index{Name: name, From: healthReports.From,
+	holds := func(w Work) bool { return !w.isRepair() }
+	troubled, err := derived.Index{Name: "troubled", From: healthReports.From,
 		Mark: func(ctx context.Context, q state.Querier) (marks []derived.Mark, err error) {
 			reports, err := healthReports.Of(ctx, q, cluster)
 			for _, t := range reports {

@@ -7,16 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 )
 
-// SchemaLeavers is the schema number from which gates stop waiting for nodes outside the ring. Until it is in force, gates
-// must wait, as controllers of the first release do.
-const SchemaLeavers = 556
-
 const LeaversSchema = `CREATE INDEX ring_seen_host ON ring_seen (cluster, host_id);`
-
-// LeaversInForce reports whether SchemaLeavers is in force.
-func LeaversInForce(ctx context.Context, q state.Querier) (bool, error) {
-	return state.InForce(ctx, q, SchemaLeavers)
-}
 
 // findCoordinators returns the enrolled nodes that serve clients but own no token (join_ring: false). `nodetool status`
 // lists nodes by token, so they appear in no view, not even their own. It is pure.
@@ -37,7 +28,6 @@ func findCoordinators(views []View, known []enrolledNode) (out []Member) {
 
 // outsiders identifies the enrolled nodes that are not members of their ring.
 type outsiders struct {
-	inForce bool
 	revoked map[string]bool
 }
 
@@ -68,17 +58,13 @@ func joinedIn(ctx context.Context, q state.Querier, cluster string) (names []str
 			o.revoked[n.name] = true
 		}
 	}
-	o.inForce, err = LeaversInForce(ctx, q)
-	return names, o, err
+	return names, o, nil
 }
 
 // isOutside reports whether a node is outside the ring: no view that counts contains it, not even its own. A former member
 // must also be missing from two other views, or have been removed by an operator. One view is not enough, because it
 // may come from a partitioned node.
 func (o outsiders) isOutside(m MemberHealth) bool {
-	if !o.inForce {
-		return false
-	}
 	if m.Node == "" { // only the ring knows of it
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestGatesStopWaitingOnlyForANodeThatIsSurelyOutside(t *testing.T) {
 	lackedBy := func(count int) []Witness { return slices.Repeat([]Witness{{Lacks: true}}, count) }
-	o := outsiders{inForce: true, revoked: map[string]bool{"removed": true}}
+	o := outsiders{revoked: map[string]bool{"removed": true}}
 
 	for _, c := range []struct {
 		name   string
@@ -27,7 +27,6 @@ func TestGatesStopWaitingOnlyForANodeThatIsSurelyOutside(t *testing.T) {
 	} {
 		expect(t, c.name, o.isOutside(c.member), c.want)
 	}
-	expect(t, "with controllers of the first release", outsiders{}.isOutside(MemberHealth{Node: "n"}), false)
 }
 
 func TestACoordinatorListsTheRingWithoutItself(t *testing.T) {
@@ -107,12 +106,11 @@ func TestARingIsCalmOnlyIfNothingCanHoldANode(t *testing.T) {
 	}
 }
 
-func TestOnlyALargeRingWithUpgradedControllersMovesWider(t *testing.T) {
-	width := func(schema, size int) int {
-		return read(enrolledAt(t, schema, ""), func(ctx context.Context, q state.Querier, _ string) (int, error) { return WidthOf(ctx, q, size) })
+func TestOnlyALargeRingMovesWider(t *testing.T) {
+	width := func(size int) int {
+		return read(enrolled(t, ""), func(ctx context.Context, q state.Querier, _ string) (int, error) { return WidthOf(ctx, q, size) })
 	}
 
-	expect(t, "a small ring", width(SchemaWideRings, 30), RackWidth)
-	expect(t, "a large ring", width(SchemaWideRings, 1024), 32)
-	expect(t, "with older controllers", width(SchemaWideRings-1, 1024), RackWidth)
+	expect(t, "a small ring", width(30), RackWidth)
+	expect(t, "a large ring", width(1024), 32)
 }

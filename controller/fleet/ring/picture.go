@@ -30,7 +30,7 @@ type Picture struct {
 	Names []string
 
 	roster roster
-	// summary is set if the decisions of release 1.1 apply.
+	// summary is set if the stored reports have only a summary of the keyspaces.
 	summary *summary
 }
 
@@ -55,17 +55,13 @@ func PictureOf(ctx context.Context, q state.Querier, cluster string, now time.Ti
 	if err != nil {
 		return p, fmt.Errorf("read the keyspaces of %s: %w", cluster, err)
 	}
-	isUpgraded, err := state.InForce(ctx, q, state.Release12)
-	if err != nil {
-		return p, fmt.Errorf("read the schema: %w", err)
-	}
 
 	reports = slices.DeleteFunc(slices.Clone(reports), func(t healthReport) bool { return !t.counts })
 	p.Ring = p.roster.ring
 	p.addKeyspaces(cluster, reports, now)
 
-	if !isUpgraded || hasOnlyOldAgents(reports) {
-		p.summary = summaryOf(reports, isUpgraded)
+	if hasOnlyOldAgents(reports) {
+		p.summary = summaryOf(reports)
 	}
 	return p, nil
 }

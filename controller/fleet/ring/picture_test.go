@@ -139,21 +139,19 @@ func TestThePictureHasEachRecentVersionOfAKeyspace(t *testing.T) {
 	}
 }
 
-func TestTheSummaryDecidesOnlyForOldControllersOrAgents(t *testing.T) {
+func TestTheSummaryDecidesOnlyForOldAgents(t *testing.T) {
 	old := &agentv1.HealthFacts{Placement: &agentv1.Placement{Replicas: 3}}
 	current := &agentv1.HealthFacts{Placement: old.Placement, Keyspaces: &agentv1.Keyspaces{}}
 
 	for _, c := range []struct {
 		name   string
-		schema int
 		report *agentv1.HealthFacts
 		want   bool
 	}{
-		{"all are new", state.Release12, current, false},
-		{"old agents", state.Release12, old, true},
-		{"old controllers", SchemaRepairs, current, true},
+		{"all are new", current, false},
+		{"old agents", old, true},
 	} {
-		r := enrolledAt(t, c.schema, "a")
+		r := enrolled(t, "a")
 		r.report('a', &agentv1.InstanceFacts{Health: c.report})
 
 		p := read(r, func(ctx context.Context, q state.Querier, cluster string) (Picture, error) {

@@ -10,8 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Until the upgrade to 1.2 is finalized, Apply must decide exactly as the controllers of 1.1 do. And agents up to 1.1 report only a
-// summary of the keyspaces. This file has what only those two need.
+// A stored health report may have only a summary of the keyspaces. This file has what only such reports need.
 
 // fewestRacks is how many racks a data centre needs so that the others hold a quorum.
 const fewestRacks = 3
@@ -29,8 +28,6 @@ type summary struct {
 	authReplicas    int
 	isAuthSingle    bool
 	isAuthScattered bool
-	// isUpgraded is true if a node without tokens does not count.
-	isUpgraded bool
 }
 
 // hasOnlyOldAgents reports whether agents have read the keyspaces, but none lists them.
@@ -40,8 +37,8 @@ func hasOnlyOldAgents(reports []healthReport) bool {
 }
 
 // summaryOf takes the worst of the reports, because a member may have read the keyspaces before a new one was created.
-func summaryOf(reports []healthReport, isUpgraded bool) *summary {
-	s := &summary{isUpgraded: isUpgraded}
+func summaryOf(reports []healthReport) *summary {
+	s := &summary{}
 	for _, t := range reports {
 		s.isAuthSingle = s.isAuthSingle || slices.Contains(t.facts.SingleReplica, topology.AuthKeyspace)
 		x := t.facts.GetPlacement()
@@ -66,9 +63,9 @@ func (s summary) withoutAuth() *summary {
 	return &s
 }
 
-// owners leaves out the nodes without tokens, which release 1.1 counts.
+// owners leaves out the nodes without tokens.
 func (p Picture) owners(nodes []Node) []Node {
-	return slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return p.summary.isUpgraded && p.IsCoordinator(n.Name) })
+	return slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return p.IsCoordinator(n.Name) })
 }
 
 // countRacks returns the smallest number of racks in any data centre. odd names a node whose rack is unknown, if there is one.

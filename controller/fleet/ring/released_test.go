@@ -8,14 +8,14 @@ import (
 )
 
 // summarised returns a picture of racks, as in placed, whose keyspaces only the summaries of old agents describe.
-func summarised(racks string, isUpgraded bool, all ...*agentv1.HealthFacts) Picture {
+func summarised(racks string, all ...*agentv1.HealthFacts) Picture {
 	var reports []healthReport
 	for _, facts := range all {
 		reports = append(reports, healthReport{facts: facts})
 	}
 
 	p := pictured(racks)
-	p.summary = summaryOf(reports, isUpgraded)
+	p.summary = summaryOf(reports)
 	return p
 }
 
@@ -26,23 +26,21 @@ func placing(replicas uint32, scattered ...string) *agentv1.HealthFacts {
 func TestWithOldAgentsARackGoesAtOnceOnlyIfEachHoldsOneReplica(t *testing.T) {
 	for _, c := range []struct {
 		name, racks, nodes string
-		isUpgraded         bool
 		report             *agentv1.HealthFacts
 		want               string
 	}{
-		{"three racks", "a b c", "abc", true, placing(3), ""},
-		{"two in the second data centre", "a b c|d e", "abcde", true, placing(3), "dc1 has 2 racks"},
-		{"four replicas", "a b c", "abc", true, placing(4), "4 are needed"},
-		{"no summary", "a b c", "abc", true, &agentv1.HealthFacts{}, "no agent has read"},
-		{"SimpleStrategy", "a b c", "abc", true, placing(3, "shop"), "without regard to racks"},
-		{"a coordinator has no rack", "a b c", "abcz", true, placing(3), ""},
-		{"old controllers count it", "a b c", "abcz", false, placing(3), "rack of z is not known"},
+		{"three racks", "a b c", "abc", placing(3), ""},
+		{"two in the second data centre", "a b c|d e", "abcde", placing(3), "dc1 has 2 racks"},
+		{"four replicas", "a b c", "abc", placing(4), "4 are needed"},
+		{"no summary", "a b c", "abc", &agentv1.HealthFacts{}, "no agent has read"},
+		{"SimpleStrategy", "a b c", "abc", placing(3, "shop"), "without regard to racks"},
+		{"a coordinator has no rack", "a b c", "abcz", placing(3), ""},
 	} {
-		p := summarised(c.racks, c.isUpgraded, c.report)
+		p := summarised(c.racks, c.report)
 		expectPhrase(t, c.name, p.WhyOneByOne(p.nodes(c.nodes)), c.want)
 	}
 
-	p := summarised("a b c", false, placing(3, topology.AuthKeyspace))
+	p := summarised("a b c", placing(3, topology.AuthKeyspace))
 	expectPhrase(t, "the roles are judged apart", p.WithoutLogins().WhyOneByOne(p.nodes("abc")), "")
 	expect(t, "three racks", p.HasThreeRacks(p.nodes("abc")), true)
 	expect(t, "two racks with agents", p.HasThreeRacks(p.nodes("ab")), false)
@@ -66,7 +64,7 @@ func TestWithOldAgentsTheWorstSummaryOfTheRolesCounts(t *testing.T) {
 		{"no count, but SimpleStrategy", reports{placing(3, topology.AuthKeyspace)}, true},
 		{"no count, but a single replica", reports{single, placing(3)}, true},
 	} {
-		expect(t, c.name, summarised("ab cd ef", true, c.reports...).RackHoldsLogins(), c.want)
+		expect(t, c.name, summarised("ab cd ef", c.reports...).RackHoldsLogins(), c.want)
 	}
 }
 
@@ -97,7 +95,7 @@ func TestWithOldAgentsARestartWaitsUnlessEachQuorumSurelyStays(t *testing.T) {
 		{"scattered roles", "a", "g", Restart{UsesLogins: true}, thin("", topology.AuthKeyspace), "g"},
 		{"which no node reads", "a", "g", safe, thin("", topology.AuthKeyspace), ""},
 	} {
-		p := summarised("ab cd ef|gh i j", true, c.report, placing(3))
+		p := summarised("ab cd ef|gh i j", c.report, placing(3))
 		c.restart.Nodes = p.nodes(c.node)
 		expect(t, c.name, blockersIn(p, c.restart, p.nodes(c.missing)), c.want)
 	}

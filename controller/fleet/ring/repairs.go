@@ -7,9 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 )
 
-// SchemaRepairs takes repairs out of Weighed.Holds, because a reload leaves their connections and streams open.
-const SchemaRepairs = 10050
-
+// Weighed.Holds leaves out repairs, because a reload leaves their connections and streams open.
 func (w Work) isRepair() bool { return w.Kind == "repair" || older.IsRepairStream(w.Detail) }
 
 // mayInvolve reports whether a repair that another member reports can have a part on this address.

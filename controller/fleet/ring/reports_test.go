@@ -176,37 +176,24 @@ func clientsAt(addresses string) *agentv1.ClientFacts {
 }
 
 func TestEachNewListOfClientsIsStored(t *testing.T) {
-	for name, schema := range map[string]int{"finalized": state.Release12, "with older controllers": SchemaLinkStages} {
-		t.Run(name, func(t *testing.T) {
-			r := enrolledAt(t, schema, "a")
-			report := func(f *agentv1.ClientFacts) {
-				c := &clusterv1.AgentReported{}
-				if schema < SchemaChanges {
-					c.ClientListSha256 = []byte("unknown to older controllers")
-					r.must(EncodeHealth(c, &agentv1.InstanceFacts{Clients: f}))
-				} else {
-					r.must(EncodeClientList(c, f))
-				}
+	r := enrolled(t, "a")
+	report := func(f *agentv1.ClientFacts) {
+		c := &clusterv1.AgentReported{}
+		r.must(EncodeClientList(c, f))
 
-				_, err := r.apply('a', "", c)
-				r.must(err)
-			}
-
-			report(clientsAt("x"))
-			first := r.Clock.Now()
-			r.Clock.Advance(time.Hour)
-
-			report(clientsAt("x"))
-			expect(t, "last seen after a repeated report", read(r, Clients).Clients[0].Last.Unix(), first.Unix())
-
-			report(clientsAt("xy"))
-			expect(t, "clients", len(read(r, Clients).Clients), 2)
-
-			hashes, err := state.Select(t.Context(), r.Store, state.Text, `SELECT node FROM client_lists`)
-			r.must(err)
-			expect(t, "a row that older controllers would lack", len(hashes) > 0, schema >= SchemaChanges)
-		})
+		_, err := r.apply('a', "", c)
+		r.must(err)
 	}
+
+	report(clientsAt("x"))
+	first := r.Clock.Now()
+	r.Clock.Advance(time.Hour)
+
+	report(clientsAt("x"))
+	expect(t, "last seen after a repeated report", read(r, Clients).Clients[0].Last.Unix(), first.Unix())
+
+	report(clientsAt("xy"))
+	expect(t, "clients", len(read(r, Clients).Clients), 2)
 }
 
 func TestAClientWithoutAnAddressIsLeftOut(t *testing.T) {

@@ -24,22 +24,12 @@ const (
 	MaxWidth  = 64
 )
 
-// From SchemaWideRings on, the width grows with a ring of more than 512 nodes. It changes no table.
-const SchemaWideRings = 1351
-
 // NodesPerMove sets the width in a large ring: one node in 32 moves at once, as in a ring of 512 nodes. Tests lower it.
 var NodesPerMove = 32
 
 // WidthOf returns how many nodes of a rack move at once in a ring of this size, if it can lose a rack.
-func WidthOf(ctx context.Context, q state.Querier, size int) (int, error) {
-	width := min(size/NodesPerMove, MaxWidth)
-	if width <= RackWidth {
-		return RackWidth, nil
-	}
-	if on, err := state.InForce(ctx, q, SchemaWideRings); err != nil || !on {
-		return RackWidth, err
-	}
-	return width, nil
+func WidthOf(_ context.Context, _ state.Querier, size int) (int, error) {
+	return max(min(size/NodesPerMove, MaxWidth), RackWidth), nil
 }
 
 // WithoutLogins returns the picture without system_auth, for a caller that judges logins apart.
@@ -51,7 +41,7 @@ func (p Picture) WithoutLogins() Picture {
 	return p
 }
 
-// LacksKeyspaces reports whether no agent has read the keyspaces, not even for the summary of release 1.1.
+// LacksKeyspaces reports whether no agent has read the keyspaces, not even for a summary.
 func (p Picture) LacksKeyspaces() bool {
 	return len(p.Keyspaces) == 0 && (p.summary == nil || p.summary.replicas == 0)
 }

@@ -66,10 +66,9 @@ type Weighed struct {
 // Weigh evaluates the reported health against need.
 func (h RingHealth) Weigh(need Need) Weighed {
 	w := Weighed{need: need, nodes: make(map[string]*MemberHealth, len(h.Members))}
-	ignoresRepairs := h.bearsRepairs && !need.NoRepairs
 	for i := range h.Members {
 		m := &h.Members[i]
-		if ignoresRepairs && len(m.Works) > 0 {
+		if !need.NoRepairs && len(m.Works) > 0 {
 			m = new(*m)
 			m.Works = withoutRepairs(m.Works)
 		}

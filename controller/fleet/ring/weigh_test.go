@@ -12,7 +12,7 @@ var reportTime = time.Unix(1000, 0)
 
 // healthy returns a ring in which each node has answered request 5, and has read a range of each other.
 func healthy(nodes string) RingHealth {
-	h := RingHealth{bearsRepairs: true}
+	var h RingHealth
 	for _, n := range strings.Split(nodes, "") {
 		m := MemberHealth{Node: n, HostID: n, Look: 5, Seen: reportTime}
 		for _, other := range strings.Split(strings.Replace(nodes, n, "", 1), "") {
@@ -82,13 +82,6 @@ func TestWhatHoldsANode(t *testing.T) {
 		}
 		expect(t, c.name, strings.Join(got, " "), c.want)
 	}
-}
-
-func TestARepairHoldsEachNodeUntilTheUpgradeIsFinalized(t *testing.T) {
-	h := healthy("abc")
-	h.bearsRepairs, h.Members[1].Works = false, []Work{{Kind: "repair"}}
-
-	expect(t, "reasons", len(h.Weigh(Need{}).Holds("a")), 1)
 }
 
 func TestAMissingWitnessLeadsToTheMembersWithoutAnAgent(t *testing.T) {

@@ -79,11 +79,9 @@ func applyReleaseCluster(a *state.Apply, c *clusterv1.ReleaseCluster) (*clusterv
 		return nil, err
 	}
 
-	if a.InForce(record.ReopeningsSchema) {
-		e := Released.On(c.Cluster)
-		e.Reason = c.Reason
-		a.Record(e)
-	}
+	e := Released.On(c.Cluster)
+	e.Reason = c.Reason
+	a.Record(e)
 	return &clusterv1.Empty{}, SignalCluster(a, c.Cluster)
 }
 

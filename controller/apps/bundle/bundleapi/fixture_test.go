@@ -17,7 +17,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 )
@@ -73,9 +72,6 @@ func startFixture(t *testing.T, isEarlier bool) *fixture {
 		f.service = &lifecycle.Service{Env: s.Env, Database: f.ring, Fleet: s.Fleet, Authorities: s.Authorities, Issuance: s.Issuance,
 			Keyring: s.Keyring, Ledger: s.Ledger}
 	}})
-	if isEarlier {
-		f.world.Log.UpgradeTo(t, state.Release12)
-	}
 
 	f.cluster = f.world.Cluster("prod")
 	f.post(f.world.Ada, tenant+"/clusters/prod/gateways", fields{"id": "main", "host": "cql.example"}, 201)

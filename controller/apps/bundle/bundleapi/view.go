@@ -114,7 +114,7 @@ func (w *viewer) adviseOnNewCA(ctx context.Context, b bundle.Bundle, s signer) (
 	const goesOn = "A rotation goes on when you revoke the old version"
 	text := fmt.Sprintf("%s has a new CA. Restart the application with version %d on every host before %s, when version %d ends. %s",
 		cluster, current.Number, old[0].EndTime.UTC().Format(time.RFC3339), old[0].Number, goesOn)
-	if uses != nil && current.Login != database.LoginNone {
+	if current.Login != database.LoginNone {
 		text += ", or within a quarter of an hour after CSM sees only the new one in use"
 	}
 	return text + ".", nil

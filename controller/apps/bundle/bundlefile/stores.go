@@ -47,7 +47,7 @@ func buildKeyStores(files map[string][]byte) error {
 	return err
 }
 
-// completeConfig reads config.json, and adds the password of cert.pfx to that of an earlier release.
+// completeConfig reads config.json, and adds the password of cert.pfx if the file lacks it.
 func completeConfig(files map[string][]byte) (config Config, err error) {
 	if err := json.Unmarshal(files["config.json"], &config); err != nil {
 		return config, fmt.Errorf("read config.json of the bundle: %w", err)

@@ -104,7 +104,7 @@ func (s *Service) revokeCertificates(ctx context.Context, v bundle.Version) erro
 }
 
 func (s *Service) revokeRenewals(ctx context.Context, recorded *ledger.Certificate, why ledger.Reason) error {
-	if recorded.Archived || !s.Store.InForce(holder.Schema) {
+	if recorded.Archived {
 		return nil
 	}
 	names, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]string, error) {

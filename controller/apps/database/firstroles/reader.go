@@ -38,7 +38,7 @@ func Reader(db *database.Service) migration.RoleReader {
 			return migration.RingRoles{}, err
 		}
 
-		// An earlier release gave CSM's role no right to replicate. That asks for a superuser only once a data centre is coming.
+		// CSM's role may lack the right to replicate. That asks for a superuser only once a data centre is coming.
 		needsGrant := connection.Status.Replication.Joining && !actual.MayReplicate()
 		found := migration.RingRoles{Names: slices.Sorted(maps.Keys(actual.Roles)), Replicated: len(steps) == 0 && !needsGrant,
 			DefaultRoleActive: actual.Roles[tlschange.DefaultRole].Login || actual.Roles[tlschange.DefaultRole].Superuser}

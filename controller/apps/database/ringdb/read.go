@@ -172,7 +172,7 @@ func (c *Conn) readRoles(ctx context.Context, s Settings, level gocql.Consistenc
 
 func (c *Conn) readLimits(ctx context.Context, r *roles.Ring, level gocql.Consistency, table, column string) (roles.LimitTable, error) {
 	t := roles.LimitTable{Enforced: true, ByRole: map[string][]string{}}
-	if !r.MayRead(table) { // the setup of earlier releases lacks this grant
+	if !r.MayRead(table) { // CSM's role may lack this grant
 		return t, nil
 	}
 	var role string

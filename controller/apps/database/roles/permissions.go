@@ -88,8 +88,8 @@ func (p *planner) revokePermissions(want []Role, declared map[string]map[string]
 	}
 }
 
-// revoke leaves permissions on functions and MBeans until a superuser lets CSM grant them. Administrators had to give them
-// by hand in earlier releases.
+// revoke leaves permissions on functions and MBeans until a superuser lets CSM grant them. Until then, administrators
+// give them by hand.
 func (p *planner) revoke(r Role, extra []string, resource string) {
 	role := r.Name
 	isManaged := isData(resource) || p.managerMayPass(extra, resource) || r.FromSecuring && p.superuserMayPass(resource)

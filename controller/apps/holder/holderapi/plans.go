@@ -201,7 +201,7 @@ func (s api) describeExposure(ctx context.Context, c *rest.Call, key string, why
 	}
 
 	outcome := "stays valid"
-	if why == ledger.KeyCompromise && s.Store.InForce(holder.Schema) {
+	if why == ledger.KeyCompromise {
 		outcome, revoked = "also revoked", holder.WithKey(c.Tenant, key)
 	}
 	ended, err := s.endedBy(ctx, revoked, why)
