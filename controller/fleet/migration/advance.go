@@ -25,14 +25,14 @@ func (r *run) advance(f facts) []Reason {
 	if r.Ended != 0 {
 		return nil
 	}
-	if f.judgesEachRestart && (len(f.nodes) == 0 || len(r.members) == 0) {
+	if len(f.nodes) == 0 || len(r.members) == 0 {
 		r.setState(Aborted, "the last node was removed or replaced; plan again when a node has joined", f.now)
 		return nil
 	}
 
 	r.Asleep, r.Awaited, r.AwaitedUntil = false, nil, 0
 	r.followMembership(f)
-	if f.judgesEachRestart && r.isOvertaken(f) {
+	if r.isOvertaken(f) {
 		r.turnBack()
 	}
 	r.noteReports(f)
@@ -71,7 +71,7 @@ func (r *run) leavePass(f facts) []Reason {
 		r.stopWatching()
 		r.requestHealth(f)
 	}
-	if r.Turning && f.checksPeers {
+	if r.Turning {
 		r.Level = max(r.Level, r.highestLevel(f, runningSettings, fileSettings))
 	}
 
@@ -139,7 +139,7 @@ func (r *run) noteReports(f facts) {
 			r.requestHealth(f)
 		case phase == agentv1.StepPhase_STEP_PHASE_DONE:
 			r.timeRestart(f, m)
-			if f.restartsRacks && !n.Migration.Hook {
+			if !n.Migration.Hook {
 				r.Last = m.node
 			}
 			m.Done, m.Force, m.Until, r.Progress = true, false, 0, f.now.UnixMilli()
@@ -215,9 +215,7 @@ func (r *run) restartReasons(f facts) (out []Reason) {
 // beginPass begins the pass that takes the nodes to level.
 func (r *run) beginPass(f facts, level int) {
 	r.Level, r.Turning, r.Handshake, r.Progress = level, false, false, f.now.UnixMilli()
-	if f.judgesEachRestart {
-		r.Excused = r.Allowed
-	}
+	r.Excused = r.Allowed
 	r.Watched, r.Listed, r.Allowed, r.RepairsRack = 0, 0, nil, ""
 
 	for _, m := range r.members {

@@ -92,7 +92,7 @@ func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationRe
 		OR NOT EXISTS (SELECT 1 FROM clusters WHERE name = ?1 AND created_ms <= ?3)`, r.Spec.Cluster, r.name, r.Created).Scan(&superseded); err != nil {
 		return nil, err
 	}
-	followsLaterRuns := c.Verb == Back && superseded && r.State == Done && a.InForce(schemaUndoInOrder)
+	followsLaterRuns := c.Verb == Back && superseded && r.State == Done
 	if c.Verb == Back && r.Ended != 0 {
 		if superseded, err = r.judgeWayBack(a, superseded); err != nil {
 			return nil, err
@@ -115,7 +115,7 @@ func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationRe
 	a.Record(event)
 	return r.advanceAndStore(a, func(f facts) error {
 		err := r.applyVerb(f, c)
-		if err == nil && c.Verb == Back && a.InForce(schemaUndoInOrder) {
+		if err == nil && c.Verb == Back {
 			r.noteGrowth()
 		}
 		if err == nil && followsLaterRuns {
@@ -132,7 +132,7 @@ func (r *run) errWrongState(verb, why string) error {
 
 // applyVerb applies an operator's command.
 func (r *run) applyVerb(f facts, c *clusterv1.SetMigration) error {
-	if f.judgesEachRestart && len(f.nodes) == 0 { // the run keeps its members for the way back
+	if len(f.nodes) == 0 { // the run keeps its members for the way back
 		return r.errWrongState(c.Verb, "the cluster has no node")
 	}
 
@@ -210,7 +210,7 @@ func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
 		}
 		if m.Done {
 			m.Done, m.Force, m.Step = false, true, 0
-		} else if f.judgesEachRestart && !f.isPod(m.node) { // its restart in this pass serves
+		} else if !f.isPod(m.node) { // its restart in this pass serves
 			m.Force = true
 		}
 	}

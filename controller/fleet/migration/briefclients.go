@@ -48,9 +48,6 @@ func (s step) briefClients() (out []Reason) {
 
 // readsHistory reports whether the step may cut off a brief client. Without a quiet period, only connected clients count.
 func (s step) readsHistory() bool {
-	if !s.asksRing {
-		return false
-	}
 	if s.watch == nil || s.Spec.Quiet == 0 {
 		return false
 	}

@@ -8,8 +8,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -108,17 +106,6 @@ func TestWhatTheHistoryDoesNotHold(t *testing.T) {
 			r.until("done")
 		})
 	}
-}
-
-func TestTheHistoryHoldsNothingBeforeTheUpgrade(t *testing.T) {
-	w := resttest.Start(t, resttest.Options{Unfinalized: true})
-	w.Log.UpgradeTo(t, state.Release12-1)
-	r := ringOf(t, w, 3, plaintext.After(tlschange.Encrypt, false))
-	r.spec.Quiet = 10 * time.Second
-	r.runJob(r.nodes[1])
-
-	r.start()
-	r.until("done")
 }
 
 func TestThePlanSaysWhyTheHistoryIsIncomplete(t *testing.T) {

@@ -31,7 +31,7 @@ func (r *run) datacenters(f facts) map[string]canary.Datacenter {
 // nextCanary returns nil unless a data centre still needs its canary. The only node of a data centre comes last, because the
 // other canaries may show that its clients have passwords.
 func (r *run) nextCanary(f facts, order []*member) (single *member) {
-	if !f.watchesTogether || !r.turnsOn(StageLogins) {
+	if !r.turnsOn(StageLogins) {
 		return nil
 	}
 
@@ -50,9 +50,6 @@ func (r *run) nextCanary(f facts, order []*member) (single *member) {
 
 // podsGoFirst reports whether pods must get their logins before any host, so that the watch of the canaries sees their roles too.
 func (r *run) podsGoFirst(f facts) bool {
-	if !f.restartsRacks {
-		return false
-	}
 	return r.isAddingLogins() && slices.ContainsFunc(r.members, f.needsPatch)
 }
 
@@ -66,18 +63,15 @@ func (s step) planCanary(w *watch) {
 
 	all := s.datacenters(s.facts)
 	d := all[next.Datacenter]
-	w.datacenters, w.hasCanary = []string{next.Datacenter}, len(d.Canaries) > 0
-	isCleared := slices.Contains(s.Secure.Cleared, next.Datacenter)
+	w.hasCanary = len(d.Canaries) > 0
+	isAtOtherStage := func(name string) bool { return len(all[name].Canaries) > 0 != w.hasCanary }
+	w.datacenters = slices.DeleteFunc(slices.Sorted(maps.Keys(all)), isAtOtherStage)
 
-	if s.watchesTogether {
-		isAtOtherStage := func(name string) bool { return len(all[name].Canaries) > 0 != w.hasCanary }
-		w.datacenters = slices.DeleteFunc(slices.Sorted(maps.Keys(all)), isAtOtherStage)
-
-		if w.hasCanary {
-			isCleared = s.hasWatchedCanary(next.Datacenter)
-		} else {
-			isCleared = isCleared || s.lastPassHasWatch()
-		}
+	var isCleared bool
+	if w.hasCanary {
+		isCleared = s.hasWatchedCanary(next.Datacenter)
+	} else {
+		isCleared = slices.Contains(s.Secure.Cleared, next.Datacenter) || s.lastPassHasWatch()
 	}
 
 	needsWatch := w.hasCanary || len(d.Open) == 1
@@ -104,9 +98,9 @@ func (s step) noteCanaries() {
 		}
 
 		s.Secure.Canaries, s.Watched, s.Listed = append(s.Secure.Canaries, name), 0, 0
-		if s.watchesTogether { // a watch from before the canary has seen no login
-			s.Secure.Cleared = slices.DeleteFunc(s.Secure.Cleared, func(x string) bool { return x == name })
-		}
+
+		// A watch from before the canary has seen no login.
+		s.Secure.Cleared = slices.DeleteFunc(s.Secure.Cleared, func(x string) bool { return x == name })
 	}
 }
 
@@ -121,8 +115,7 @@ func (s step) noteCleared() {
 // hasSeenAllRoles reports whether a canary has shown the clients' roles in each data centre.
 func (r *run) hasSeenAllRoles(f facts) bool {
 	for _, n := range f.nodes {
-		isCutShort := f.watchesTogether && !r.hasWatchedCanary(n.Datacenter)
-		if isCutShort || !slices.Contains(r.Secure.Canaries, n.Datacenter) {
+		if !r.hasWatchedCanary(n.Datacenter) || !slices.Contains(r.Secure.Canaries, n.Datacenter) {
 			return false
 		}
 	}

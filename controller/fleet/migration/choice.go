@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -44,7 +42,7 @@ func checkSkipped(names []string) error {
 	return nil
 }
 
-func (m Migrations) checkAdded(s Spec) error {
+func (s Spec) checkAdded() error {
 	addable := stageNames((*stage).canBeAdded)
 	for _, name := range s.Add {
 		if !slices.Contains(addable, name) {
@@ -55,15 +53,8 @@ func (m Migrations) checkAdded(s Spec) error {
 		}
 	}
 
-	for i := range stages {
-		x := &stages[i]
-		choosesPart := x.partOf != "" && s.names(x)
-		if choosesPart && !m.Store.InForce(state.Release12) {
-			return state.NotUpgraded("the controllers cannot choose about %s yet", x.name)
-		}
-	}
-	if len(s.Add) > 0 && (s.Goal != Secure || !m.Store.InForce(authority.SchemaPeers)) {
-		return state.NotUpgraded("the controllers cannot add %s yet", s.Add[0])
+	if len(s.Add) > 0 && s.Goal != Secure {
+		return fault.New(fault.Invalid, "bad-stage", "%s cannot be added to the goal %.40q", s.Add[0], s.Goal).Do("use `csm cluster secure`")
 	}
 	return nil
 }
@@ -127,7 +118,7 @@ func (d *draft) goesWithItsWhole(x *stage) bool {
 
 // doesWithout reports whether the operator has chosen earlier to do without a part: the cluster lacks it, and keeps all that it needs.
 func (d *draft) doesWithout(x *stage) bool {
-	if x.partOf == "" || !d.asksRing {
+	if x.partOf == "" {
 		return false
 	}
 	if slices.Contains(d.Spec.Add, x.name) {

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -131,17 +129,6 @@ func TestClientCertificatesCannotBeAddedWithoutEncryption(t *testing.T) {
 
 	if _, err := r.Plan(t.Context(), r.spec); !fault.HasReason(err, "migration-blocked") {
 		t.Errorf("got %v, want a refusal", err)
-	}
-}
-
-func TestTheChoiceWaitsForTheUpgrade(t *testing.T) {
-	w := resttest.Start(t, resttest.Options{Unfinalized: true})
-	w.Log.UpgradeTo(t, state.Release12-1)
-	r := ringOf(t, w, 1, stock)
-	r.spec.Goal, r.spec.Skip = migration.Secure, []string{clientCertificates}
-
-	if _, err := r.Plan(t.Context(), r.spec); !fault.HasReason(err, "not-upgraded") {
-		t.Errorf("got %v, want not-upgraded", err)
 	}
 }
 

@@ -166,7 +166,7 @@ func (s step) rolesWithoutRights() (out []Reason) {
 	}
 
 	for _, c := range s.recentClients(s.clients(), s.Allowed) {
-		isBundle := s.asksRing && strings.HasPrefix(c.User, bundle.RolePrefix) // it has the rights of its application
+		isBundle := strings.HasPrefix(c.User, bundle.RolePrefix) // it has the rights of its application
 		hasRights := isBundle || slices.Contains(s.Secure.Covered, c.User)
 		if canary.IsLoggedIn(c) && !hasRights {
 			out = append(out, clientReason(c, "role-without-rights", "has a new role, which may have no permissions",
@@ -220,7 +220,7 @@ func (s step) unconfirmedClients() (out []Reason) {
 	}
 
 	for _, c := range s.recentClients(s.clients(), s.Allowed) {
-		usesPods := !s.restartsRacks || slices.ContainsFunc(c.Nodes, s.isPod) // a canary tests the others
+		usesPods := slices.ContainsFunc(c.Nodes, s.isPod) // a canary tests the others
 		if usesPods && !canary.IsLoggedIn(c) {
 			out = append(out, clientReason(c, "client-unproved", "may have no password, and pods have no canary that could show it",
 				givePassword+"; then allow it"))

@@ -21,7 +21,7 @@ func (r *run) milestones() milestones {
 // declare makes the cluster's required protections follow the run.
 func (r *run) declare(a *state.Apply, f facts, before milestones) error {
 	now := r.milestones()
-	if !f.keepsProtections || now == before || r.Spec.Goal == Restart || len(r.members) == 0 {
+	if now == before || r.Spec.Goal == Restart || len(r.members) == 0 {
 		return nil
 	}
 	if now.back && !before.back {
@@ -61,18 +61,14 @@ func (r *run) undone() (names []string) {
 	return names
 }
 
-// undeclaredClusters selects the clusters that were secured before protection.Schema.
+// undeclaredClusters selects the clusters that have a finished run of securing, but no declared protections.
 const undeclaredClusters = `SELECT DISTINCT m.cluster FROM ring_migrations m JOIN clusters c ON c.name = m.cluster
 	WHERE m.end_ms >= c.created_ms AND m.cluster NOT IN (SELECT cluster FROM protections WHERE json_extract(declared, '$.Time') > 0)
 	AND json_extract(m.run, '$.Spec.Goal') = 'secure' AND json_extract(m.run, '$.State') = 'done'
 	AND EXISTS (SELECT 1 FROM migration_members WHERE migration = m.name) ORDER BY 1`
 
-// InheritProtections gives each cluster that an earlier release secured the protections of that run. The leader calls it.
+// InheritProtections gives each secured cluster without a declaration the protections of its run. The leader calls it.
 func (m Migrations) InheritProtections(ctx context.Context) error {
-	if !m.Store.InForce(protection.Schema) {
-		return nil
-	}
-
 	clusters, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
 		return state.Collect(ctx, q, state.Text, undeclaredClusters)
 	})

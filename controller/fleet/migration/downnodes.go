@@ -20,10 +20,6 @@ const (
 // noteMissing fills f.missing from the rollouts' gates. It leaves out pods, because Kubernetes stops at one that is not ready.
 func (f *facts) noteMissing() {
 	f.missing = map[string]string{}
-	if !f.restartsRacks {
-		return
-	}
-
 	for _, x := range f.rolloutGates {
 		isOutage, isHost := x.Code == memberDown || x.Code == agentAway, f.node(x.Node) != nil && !f.isPod(x.Node)
 		if isOutage && isHost {

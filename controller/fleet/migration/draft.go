@@ -14,7 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -52,14 +51,7 @@ type draft struct {
 
 // readDraft reads the state and the ring, and chooses the stages of a run.
 func (m Migrations) readDraft(ctx context.Context, s Spec) (*draft, error) {
-	if s.Goal == Secure && !m.Store.InForce(schemaSecure) {
-		return nil, state.NotUpgraded("the controllers cannot secure a ring yet")
-	}
-	securesByRack := s.ByRack && s.Goal == Secure
-	if isNewPace := s.WholeRacks || securesByRack; isNewPace && !m.Store.InForce(schemaRacks) {
-		return nil, state.NotUpgraded("the controllers cannot restart racks in that way yet")
-	}
-	if err := m.checkAdded(s); err != nil {
+	if err := s.checkAdded(); err != nil {
 		return nil, err
 	}
 
@@ -69,10 +61,10 @@ func (m Migrations) readDraft(ctx context.Context, s Spec) (*draft, error) {
 		return nil, err
 	}
 
-	if s.Goal == Secure && d.keepsProtections {
+	if s.Goal == Secure {
 		s.Seen = d.seeRoles(ctx, m.ReadRoles)
 	}
-	if d.resolve(s); s.Goal != Secure || d.isLive() || !m.Store.InForce(authority.SchemaPeers) {
+	if d.resolve(s); s.Goal != Secure || d.isLive() {
 		return d, nil
 	}
 
@@ -93,10 +85,7 @@ func (m Migrations) readDraft(ctx context.Context, s Spec) (*draft, error) {
 
 // readForApply reads what resolve needs.
 func (d *draft) readForApply(ctx context.Context, q state.Querier, s Spec, now time.Time) (err error) {
-	if d.rules, err = readRules(ctx, q); err != nil {
-		return err
-	}
-	if err := s.check(d.secures); err != nil {
+	if err := s.check(); err != nil {
 		return err
 	}
 	if found, err := state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM clusters WHERE name = ?`, s.Cluster).Scan(new(int))); !found {
@@ -174,7 +163,7 @@ func (d *draft) resolve(s Spec) {
 		if file := fileSettings(&d.nodes[i]); file != nil {
 			m.Origin = *file
 		}
-		if s.Goal != Secure && (s.Goal != Restart || !d.keepsProtections) { // the other goals must store and decide what older controllers do
+		if s.Goal != Secure && s.Goal != Restart { // the other goals neither store nor compare these settings
 			m.Origin = m.Origin.WithoutAddedOptions()
 			m.Origin.Access = tlschange.Access{}
 		}

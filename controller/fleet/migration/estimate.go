@@ -24,7 +24,7 @@ type MigrationEstimate struct {
 
 // timeRestart counts a restart that has just ended, from its permission. A restart by hand has none.
 func (r *run) timeRestart(f facts, m *member) {
-	if f.watchesTogether && m.Until != 0 {
+	if m.Until != 0 {
 		r.Timed++
 		r.TimedMs += f.now.Add(restartPermitTTL).UnixMilli() - m.Until
 	}
@@ -63,7 +63,7 @@ func (r *run) describeTime(f facts, restarts int) string {
 	if restarts > 0 && len(r.Spec.Windows) > 0 {
 		text += ", plus the time outside your windows"
 	}
-	if f.restartsRacks && inHours(single) != inHours(together) {
+	if inHours(single) != inHours(together) {
 		text += other
 	}
 	return text
@@ -215,11 +215,8 @@ func (r *run) loginPeriodsLeft(f facts) (periods int, showsRoles bool) {
 		}
 	}
 
-	if !f.watchesTogether {
-		return withCanary + single, withCanary > 0 && single+inPods == 0
-	}
 	if single+inPods > 0 && !r.lastPassHasWatch() {
 		periods++
 	}
-	return periods + min(withCanary, 1), withCanary > 0 && (inPods == 0 || f.restartsRacks)
+	return periods + min(withCanary, 1), withCanary > 0
 }

@@ -26,7 +26,9 @@ type Reason = rollout.Reason
 
 // facts holds all inputs of a decision other than the run itself.
 type facts struct {
-	rules
+	// isRelease13 is true once state.Release13 is in force.
+	isRelease13 bool
+
 	now time.Time
 	// index is the log index, which identifies the steps and the health request that this decision creates. Outside Apply
 	// it is higher than any real index.
@@ -69,15 +71,13 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 		return seen
 	})
 
-	if f.rules, err = readRules(ctx, q); err != nil {
-		return f, err
+	if f.isRelease13, err = state.InForce(ctx, q, state.Release13); err != nil {
+		return f, fmt.Errorf("read the schema: %w", err)
 	}
 	if f.cluster, err = protection.ReadCluster(ctx, q, s.Cluster, now); err != nil {
 		return f, err
 	}
-	if f.keepsProtections {
-		f.required, f.model = f.cluster.Required(), f.cluster.Model()
-	}
+	f.required, f.model = f.cluster.Required(), f.cluster.Model()
 
 	if f.nodes, err = move.Standings(ctx, q, s.Cluster, now); err != nil {
 		return f, err
@@ -87,7 +87,6 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 	for i := range f.nodes {
 		f.byName[f.nodes[i].Node] = &f.nodes[i]
 	}
-	f.hideOptions()
 	if err := f.readPicture(ctx, q, s.Cluster); err != nil {
 		return f, err
 	}
@@ -155,7 +154,7 @@ func (f *facts) nameMembers(cluster string) {
 	for _, m := range f.health.Members {
 		if f.node(m.Node) != nil && m.Address != "" {
 			f.names[m.Address] = strings.TrimPrefix(f.names[m.Address]+" or "+resource.Last(m.Node), " or ")
-		} else if m.Address != "" && unmatched >= 0 && f.keepsProtections {
+		} else if m.Address != "" && unmatched >= 0 {
 			id := resource.Last(f.health.Members[unmatched].Node)
 			f.withoutAgent = append(f.withoutAgent, Reason{Code: "no-agent",
 				Message: fmt.Sprintf("the ring member %s may be %s, whose agent has not listed the ring", m.Address, id),

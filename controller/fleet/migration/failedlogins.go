@@ -38,7 +38,7 @@ func (m Migrations) NoteFailedLogins(ctx context.Context, node string, events []
 			c.Logins = append(c.Logins, &clusterv1.FailedLogin{Address: address.WithZone("").Unmap().String(), Role: e.Role})
 		}
 	}
-	if len(c.Logins) == 0 || !m.Store.InForce(schemaRacks) {
+	if len(c.Logins) == 0 {
 		return nil
 	}
 

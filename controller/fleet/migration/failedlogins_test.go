@@ -81,16 +81,3 @@ func TestFailedLoginsWithoutAnAddressAreNotLogged(t *testing.T) {
 		t.Errorf("got %d log entries, want none", got-before)
 	}
 }
-
-func TestOlderControllersGetNoFailedLogins(t *testing.T) {
-	r := ringOf(t, worldAt(t, 10060), 3, stock.After(tlschange.Require, false))
-	r.spec.Goal, r.spec.Quiet = migration.Secure, 3*time.Minute
-	r.start()
-	r.answer()
-	r.until("watching the clients")
-
-	r.failLogin("10.4.0.17", "shop")
-	if r.waitsFor("wrong-password") {
-		t.Error("the run has stored a failed login")
-	}
-}

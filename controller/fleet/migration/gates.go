@@ -36,8 +36,6 @@ type step struct {
 type gate struct {
 	at    moment
 	judge func(step) []Reason
-	// added are the moments of at that came with schemaEachRestart.
-	added moment
 	// ofRing marks a gate that cannot open while a node is cut off, and so does not hold the restart that mends this.
 	ofRing bool
 	// isLast marks a gate that is judged only when all others are open, because it needs new answers from the agents.
@@ -54,12 +52,12 @@ var gates = []gate{
 	{at: beforePass, judge: step.unfinishedAdoption},
 	{at: beforePass, judge: step.failedHandshakes},
 	{at: beforePass, judge: step.unknownLinks},
-	{at: beforePass | beforeRestart | beforePatch, judge: step.plaintextLinks, added: beforeRestart | beforePatch},
+	{at: beforePass | beforeRestart | beforePatch, judge: step.plaintextLinks},
 	{at: beforePass | beforeRestart | beforePatch, judge: step.lostLinks, ofRing: true},
 
 	// Their clients. A node that crashes starts with its edited file, so these gates hold the edit.
-	{at: beforePass | beforeEdit | beforePatch, judge: step.jmxUsers, added: beforeEdit | beforePatch},
-	{at: beforePass | beforeEdit | beforePatch, judge: step.refusedClients, added: beforeEdit | beforePatch},
+	{at: beforePass | beforeEdit | beforePatch, judge: step.jmxUsers},
+	{at: beforePass | beforeEdit | beforePatch, judge: step.refusedClients},
 	{at: beforePass | beforeEdit | beforeRetire, judge: step.stoppedBackups},
 	{at: beforeEdit | beforePatch, judge: step.rolesWithoutRights},
 	{at: beforeEdit, judge: step.clientsWithoutCanary},
@@ -72,7 +70,7 @@ var gates = []gate{
 	// The rest of the ring.
 	{at: beforePass | beforeRestart | beforePatch, judge: step.membersWithoutAgent, ofRing: true},
 	{at: beforeRestart | beforePatch, judge: step.unsettledRing, ofRing: true},
-	{at: beforeRestart | beforePatch, judge: step.unplannedOutages, added: beforeRestart | beforePatch, ofRing: true},
+	{at: beforeRestart | beforePatch, judge: step.unplannedOutages, ofRing: true},
 	{at: beforeRestart | beforePatch, judge: step.unnamedOutages, ofRing: true},
 	{at: beforeRestart, judge: step.unpreparedNodes}, // after the ring, because a condition names the first reason
 	{at: beforeRestart | beforePatch, judge: step.closedWindow},
@@ -96,9 +94,7 @@ func (r *run) stepOf(f facts, at moment, members []*member) step {
 
 func (r *run) newStep(f facts, at moment, members []*member, from, to int) step {
 	s := step{run: r, facts: f, at: at, subjects: members, from: from, to: to}
-	if at == beforePass || f.judgesEachRestart {
-		s.impact = r.impactOnClients(s.changing(), from, to)
-	}
+	s.impact = r.impactOnClients(s.changing(), from, to)
 
 	if at&(beforeEdit|beforeRestart) != 0 {
 		s.excused = r.excusedFor(f, members)
@@ -131,13 +127,8 @@ func (s step) judge() (out []Reason) {
 	isMending := s.at == beforeRestart && s.isCutOff(s.facts, s.subjects[0])
 
 	for _, g := range gates {
-		at := g.at
-		if !s.judgesEachRestart {
-			at &^= g.added
-		}
-
 		switch {
-		case at&s.at == 0:
+		case g.at&s.at == 0:
 		case g.ofRing && isMending:
 		case g.isLast && len(out) > 0:
 		default:

@@ -59,7 +59,7 @@ func (r *run) isRequestDue(f facts, reasons []Reason, asked int64, interval time
 
 var checkingReason = Reason{Code: "checking", Message: "waiting for the agents to check the ring"}
 
-func (f facts) isOutsideWindow() bool { return f.sparesRing && len(f.window) > 0 }
+func (f facts) isOutsideWindow() bool { return len(f.window) > 0 }
 
 // refreshInWindow is refreshHealth for a step that leads to a restart. Outside the windows only a quiet period goes on, because it
 // must see the clients of every hour.

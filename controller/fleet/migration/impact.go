@@ -46,12 +46,12 @@ func (r *run) describeRestarts(f facts, restarts int) string {
 	} else if r.Spec.ByRack {
 		pace = "up to 16 nodes of a rack at a time"
 	}
-	if r.Spec.ByRack && f.restartsRacks {
+	if r.Spec.ByRack {
 		waits = fmt.Sprintf("; each rack waits up to %s for hints and %s for its repairs", cli.Span(maxHintWait), cli.Span(maxRepairWait))
 	}
 
 	text := fmt.Sprintf("%d, %s", restarts, pace)
-	if f.bearsRepairs && len(f.nodes) > 1 {
+	if len(f.nodes) > 1 {
 		text += waits
 	}
 	return strings.Join(append([]string{text}, r.paceNotes(f)...), "; ")
@@ -78,7 +78,7 @@ func (r *run) paceNotes(f facts) (notes []string) {
 		notes = append(notes, "some wait until you start "+strings.Join(down, ", "))
 	}
 
-	if !r.Spec.ByRack || !f.restartsRacks {
+	if !r.Spec.ByRack {
 		return notes
 	}
 

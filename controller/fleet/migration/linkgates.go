@@ -49,7 +49,7 @@ func (s step) failedHandshakes() (out []Reason) {
 }
 
 func handshakeRemedy(c *agentv1.LinkCheck) string {
-	if c.HandshakeUnanswered || strings.HasPrefix(c.HandshakeError, "dial tcp ") { // agents up to 1.1.0 send only the text
+	if c.HandshakeUnanswered || strings.HasPrefix(c.HandshakeError, "dial tcp ") { // a stored report may have only the text
 		return "check that the peer runs, and that no firewall or missing route closes its internode port; the agent tries again"
 	}
 	return "give both nodes the same cipher_suites and accepted_protocols, and compare their stores with `csm-agent doctor`; " +
@@ -144,13 +144,6 @@ func whyNoLink(own, peer tlschange.Internode) (why, option string) {
 
 // lostLinks returns a reason for each peer that a subject could lose by its new settings.
 func (s step) lostLinks() (out []Reason) {
-	if !s.checksPeers {
-		return nil
-	}
-	if s.Spec.Goal == Restart && !s.judgesEachRestart {
-		return nil
-	}
-
 	changes := s.linkChanges(s.facts, s.subjects, s.to)
 	for i := range s.nodes {
 		for _, c := range changes {

@@ -52,8 +52,6 @@ func (r *run) isExposed(f facts, m *member) bool {
 // whyLevelStays says why CSM cannot change the level of an exposed member, or returns "".
 func (f facts) whyLevelStays(m *member) string {
 	switch id := resource.Last(m.node); {
-	case !f.seesAuthReads:
-		return finalizeFirst
 	case m.Origin.AuthReads == "":
 		return "upgrade the agent of " + id
 	case m.Origin.AuthReads != authreads.Default:

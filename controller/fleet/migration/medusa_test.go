@@ -65,7 +65,7 @@ func TestNoStepStopsMedusasBackups(t *testing.T) {
 
 func TestOnlyFinalizedControllersTakeMedusaAsAClient(t *testing.T) {
 	for _, isRelease13 := range []bool{false, true} {
-		if _, err := (facts{rules: rules{isRelease13: isRelease13}}).networkOf(medusa); (err == nil) != isRelease13 {
+		if _, err := (facts{isRelease13: isRelease13}).networkOf(medusa); (err == nil) != isRelease13 {
 			t.Errorf("release 1.3 in force: %t; got %v", isRelease13, err)
 		}
 	}

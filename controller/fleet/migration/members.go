@@ -27,7 +27,7 @@ func (r *run) followMembership(f facts) {
 
 // followSize derives again what depends on the size of the ring. It waits while a node restarts, or a replacement has no agent yet.
 func (r *run) followSize(f facts) {
-	if !f.judgesEachRestart || len(f.withoutAgent) > 0 || len(r.restartReasons(f)) > 0 {
+	if len(f.withoutAgent) > 0 || len(r.restartReasons(f)) > 0 {
 		return
 	}
 
@@ -104,4 +104,11 @@ func (r *run) highestLevel(f facts, kinds ...func(*move.Standing) *settings) (hi
 		}
 	}
 	return highest
+}
+
+// noteGrowth ends the mark Alone at the start of a rollback, even while followSize waits.
+func (r *run) noteGrowth() {
+	if r.Secure != nil && len(r.members) > 1 {
+		r.Secure.Alone = false
+	}
 }

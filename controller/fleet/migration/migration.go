@@ -18,7 +18,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -75,10 +74,9 @@ type Spec struct {
 	Doors []string `json:",omitempty"`
 }
 
-// check validates s. canSecure says whether schemaSecure is in force.
-func (s Spec) check(canSecure bool) error {
+func (s Spec) check() error {
 	switch {
-	case s.Goal != MutualTLS && s.Goal != Logins && s.Goal != Restart && (s.Goal != Secure || !canSecure):
+	case s.Goal != MutualTLS && s.Goal != Logins && s.Goal != Restart && s.Goal != Secure:
 		return fault.New(fault.Invalid, "bad-goal", "%.40q is not a goal", s.Goal).Do("use mutual-tls, logins or restart")
 	case s.Quiet < 0 || s.Quiet > MaxQuiet:
 		return fault.New(fault.Invalid, "bad-quiet", "the quiet period must be between 0s and %s", MaxQuiet).Do("write it like 24h")
@@ -135,23 +133,12 @@ func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, acto
 
 // Set pauses, resumes, rolls back or aborts a migration.
 func (m Migrations) Set(ctx context.Context, c *clusterv1.SetMigration, actor string) error {
-	if c.QuietMs != nil && !m.Store.InForce(schemaOneWatch) {
-		return state.NotUpgraded("the quiet period cannot be shortened yet")
-	}
-	if c.Verb == Back {
-		if err := m.checkWayBack(ctx, c.Migration); err != nil {
-			return err
-		}
-	}
 	_, err := m.propose(ctx, c.Migration, actor, c.Reason, c)
 	return err
 }
 
 // Watch advances each migration that can take a step. The leader calls it after agents' reports and periodically.
 func (m Migrations) Watch(ctx context.Context) error {
-	if !m.Store.InForce(nodetarget.Since) {
-		return nil
-	}
 	due, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (due []string, err error) {
 		runs, err := readBareRuns(ctx, q, `end_ms = 0`)
 		for _, r := range runs {

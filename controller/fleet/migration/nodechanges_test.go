@@ -29,7 +29,7 @@ func TestPlanAndExportMoveTheOutboundKeystore(t *testing.T) {
 		t.Errorf("the plan: got %s, want %q in it", got, want)
 	}
 	if p.Hash != hash {
-		t.Errorf("got the hash %s, want %s as earlier releases compute it", p.Hash, hash)
+		t.Errorf("got the hash %s, want %s as without the outbound keystore", p.Hash, hash)
 	}
 
 	r.finish(r.spec)

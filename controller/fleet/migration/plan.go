@@ -104,12 +104,8 @@ func (d *draft) passes() []PlannedPass {
 	return passes
 }
 
-// hash also covers the titles and gates before schemaEachRestart. To reword those, first copy the present words to released.go.
+// hash takes the passes before describePass has added their words.
 func (d *draft) hash(passes []PlannedPass) string {
-	passes = slices.Clone(passes)
-	for i := 0; i < len(passes) && !d.judgesEachRestart; i++ {
-		passes[i].Title, passes[i].Gates = d.passTitle(passes[i].Number), d.describeGates(passes[i].Number)
-	}
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(toJSON(d.Spec)+toJSON(passes))))
 }
 
@@ -118,7 +114,7 @@ func (d *draft) planNode(n *move.Standing, pass int) (p PlannedNode, takesPart b
 
 	switch m, file, running := d.member(n.Node), fileSettings(n), runningSettings(n); {
 	case d.Spec.Goal == Restart:
-		if d.keepsProtections && file != nil && running != nil {
+		if file != nil && running != nil {
 			p.Loads, p.Loses = tlschange.Differences(*running, *file), file.Lacks(d.cluster.InForce(running.Protections()))
 		}
 		return p, true

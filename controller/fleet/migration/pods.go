@@ -20,7 +20,7 @@ func (f facts) isPod(node string) bool {
 	if n == nil {
 		return false
 	}
-	return f.patchesPods && n.Migration.GetDoors().GetFollowsManifest()
+	return n.Migration.GetDoors().GetFollowsManifest()
 }
 
 // waitForNewPod turns a blocker into a wait if its pod may have just started. Kubernetes can call a pod ready before its agent reports.

@@ -20,9 +20,6 @@ type promise struct {
 
 // newPromise returns nil if the plan has called its outage unknown.
 func (r *run) newPromise(f facts) *promise {
-	if !f.asksRing {
-		return nil
-	}
 	if r.awaitsKeyspaces(f) {
 		return &promise{NeedsKeyspaces: true}
 	}
@@ -41,7 +38,7 @@ func (r *run) newPromise(f facts) *promise {
 // promiseQuorum marks the members whose data centre the plan has not called small. Like the plan, it counts the nodes that are down.
 func (r *run) promiseQuorum(f facts) {
 	for _, m := range r.members {
-		m.KeepsQuorum = f.asksRing && !f.isInSmallDatacenter(m.node)
+		m.KeepsQuorum = !f.isInSmallDatacenter(m.node)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -51,17 +50,14 @@ func TestTheStatusSaysWhyAProofWaits(t *testing.T) {
 	}
 }
 
-func TestANodeVerifiesItsOwnCQLPortOnlyAfterTheUpgradeIsFinalized(t *testing.T) {
-	for schema, want := range map[int]int{state.Release12 - 1: 0, state.Release12: 1} {
-		w := resttest.Start(t, resttest.Options{Unfinalized: true})
-		w.Log.UpgradeTo(t, schema)
-		r := ringOf(t, w, 2, plaintext)
-		askAgain := r.failProof(&agentv1.Port{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: "10.0.1.1", Port: 9042})
-		askAgain()
+func TestANodeVerifiesItsOwnCQLPort(t *testing.T) {
+	w := resttest.Start(t, resttest.Options{})
+	r := ringOf(t, w, 2, plaintext)
+	askAgain := r.failProof(&agentv1.Port{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: "10.0.1.1", Port: 9042})
+	askAgain()
 
-		own, err := w.Fleet.OpenTasks(t.Context(), r.nodes[0].Node)
-		if err != nil || len(own) != want {
-			t.Errorf("schema %d: got own tasks %v, %v, want %d", schema, own, err, want)
-		}
+	own, err := w.Fleet.OpenTasks(t.Context(), r.nodes[0].Node)
+	if err != nil || len(own) != 1 {
+		t.Errorf("got own tasks %v, %v, want one", own, err)
 	}
 }

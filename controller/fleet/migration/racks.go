@@ -47,12 +47,7 @@ func (f *facts) readPicture(ctx context.Context, q state.Querier, cluster string
 		return s != nil && s.HasLogins()
 	})
 
-	data := f.picture
-	if f.restartsRacks {
-		data = data.WithoutLogins()
-	}
-
-	f.judgeRacks(data)
+	f.judgeRacks(f.picture.WithoutLogins())
 	return nil
 }
 
@@ -66,7 +61,7 @@ func (f *facts) judgeRacks(p ring.Picture) {
 // placeNodes gives each node the place that the ring has for it. Its own agent may be old, or have started beside a stopped Cassandra.
 func (f *facts) placeNodes() {
 	for i := range f.nodes {
-		if at, isPlaced := f.picture.PlaceOf(f.nodes[i].Node); isPlaced && f.asksRing {
+		if at, isPlaced := f.picture.PlaceOf(f.nodes[i].Node); isPlaced {
 			f.nodes[i].Datacenter, f.nodes[i].Rack = at.Datacenter, at.Rack
 		}
 	}
@@ -82,9 +77,6 @@ func (f *facts) placeNodes() {
 
 // ownsNoToken is true for a node that only coordinates queries, and for one that has left the ring.
 func (f facts) ownsNoToken(node string) bool {
-	if !f.asksRing {
-		return false
-	}
 	return f.node(node).Met && f.picture.IsCoordinator(node)
 }
 
@@ -118,9 +110,7 @@ func (f facts) widthOf(s Spec) int {
 }
 
 // goesByRack reports whether the current pass may restart several nodes at once.
-func (r *run) goesByRack(f facts) bool { return r.wantsRacks(f) && r.areRacksSafe(f) }
-
-func (r *run) wantsRacks(f facts) bool { return f.restartsRacks && r.Spec.ByRack }
+func (r *run) goesByRack(f facts) bool { return r.Spec.ByRack && r.areRacksSafe(f) }
 
 // countRestarted counts the members that have come back with the settings of this pass.
 func (r *run) countRestarted() (count int) {
@@ -148,7 +138,7 @@ func (r *run) changesRack(f facts, next []*member) bool {
 	if f.node(r.Last) == nil { // no rack has had a turn
 		return false
 	}
-	return r.wantsRacks(f) && !f.shareRack(next[0].node, r.Last)
+	return r.Spec.ByRack && !f.shareRack(next[0].node, r.Last)
 }
 
 // widen returns the places that a pass has after some restarts. They double with each round, and quadruple towards a whole rack.

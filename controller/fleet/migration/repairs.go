@@ -33,7 +33,7 @@ func (s step) repairWaitEnds() time.Time {
 // runningRepairs holds the restart of a node that takes part in a repair, for a limited time.
 func (s step) runningRepairs() []Reason {
 	until := s.repairWaitEnds()
-	if !s.bearsRepairs || !s.now.Before(until) {
+	if !s.now.Before(until) {
 		return nil
 	}
 

@@ -53,9 +53,7 @@ func (r *run) restartNext(f facts) []Reason {
 
 func (r *run) permit(f facts, m *member) {
 	m.Until = f.now.Add(restartPermitTTL).UnixMilli()
-	if f.restartsRacks {
-		r.Last = m.node
-	}
+	r.Last = m.node
 }
 
 func (r *run) hasPermit() bool {
@@ -104,8 +102,6 @@ func (r *run) nextMembers(f facts) []*member {
 		return nil
 	case single != nil:
 		return []*member{single}
-	case !f.restartsRacks:
-		return r.nextBatch(f)
 	}
 	return r.fillPlaces(f, order)
 }

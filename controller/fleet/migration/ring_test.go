@@ -64,7 +64,7 @@ type ring struct {
 	// strangers are members without an agent.
 	strangers int
 	placement *agentv1.Placement
-	// keyspaces has the replication of each, as keyspacesOf reads it. If it is nil, the agents are those of release 1.1.
+	// keyspaces has the replication of each, as keyspacesOf reads it. If it is nil, the agents report only a summary.
 	keyspaces map[string]string
 	// restarts lists the nodes that called their hooks; those of one turn are joined by "+".
 	restarts []string

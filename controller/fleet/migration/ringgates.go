@@ -98,7 +98,7 @@ func (s step) unpreparedNodes() (out []Reason) {
 
 // membersWithoutAgent lets the way back begin as long as the nodes keep dialling with TLS, which any member accepts.
 func (s step) membersWithoutAgent() []Reason {
-	givesUpTLS := s.checksPeers && s.to < tlschange.Encrypt
+	givesUpTLS := s.to < tlschange.Encrypt
 	beginsWayBack := s.at == beforePass && s.Back
 	if beginsWayBack && !givesUpTLS {
 		return nil
@@ -160,14 +160,14 @@ func (s step) needsAnswers() bool {
 		return false
 	}
 	if s.Back {
-		return s.checksPeers
+		return true
 	}
 	return s.tightensLinks() && s.to > tlschange.Accept
 }
 
 // unhealthyRing counts only the answers since the last restart.
 func (s step) unhealthyRing() []Reason {
-	if s.at == beforeRestart && s.asksWitnesses(s.facts) {
+	if s.at == beforeRestart && s.asksWitnesses() {
 		return s.witnessReasons()
 	}
 	if !s.hasRecentRequest(s.facts) {

@@ -195,7 +195,7 @@ func applyRoles(a *state.Apply, c *clusterv1.RecordMigrationRoles) (*clusterv1.M
 	s.Created, s.Covered = union(s.Created, c.Created, maxCreated), union(s.Covered, c.Covered, maxCovered)
 
 	return r.advanceAndStore(a, func(f facts) error {
-		if f.asksRing && f.hasLogins && areFirst { // earlier answers lack the new replicas, or the agents' login
+		if f.hasLogins && areFirst { // earlier answers lack the new replicas, or the agents' login
 			r.requestHealth(f)
 		}
 		return nil

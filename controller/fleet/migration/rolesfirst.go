@@ -22,10 +22,6 @@ func (r *run) allAcceptTLS(level int) bool {
 
 // whyNoRelays says what the operator must do before the agents can relay, or returns "".
 func (r *run) whyNoRelays(f facts) string {
-	if !f.asksRing {
-		return "run `csm system finalize-upgrade --reason ...`"
-	}
-
 	for _, m := range r.members {
 		if !m.Origin.Client.AcceptsTLS() && !f.node(m.node).Migration.GetCanRelay() {
 			return "upgrade the agent of " + resource.Last(m.node) + ", or remove cql.off from its agent.yaml"
@@ -57,7 +53,7 @@ func (r *run) beginsWithRoles(f facts) bool {
 
 // awaitsKeyspaces reports whether no agent has read the keyspaces, but all will have a login for that before the first restart.
 func (r *run) awaitsKeyspaces(f facts) bool {
-	if !f.asksRing || !f.picture.LacksKeyspaces() {
+	if !f.picture.LacksKeyspaces() {
 		return false
 	}
 

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -184,22 +182,6 @@ func TestThePlanNamesTheOutageOfLoginsThatItCannotAvoid(t *testing.T) {
 			r.until(migration.Done)
 		})
 	}
-}
-
-func TestAnUnfinalizedControllerWritesTheRolesAfterPassOne(t *testing.T) {
-	w := resttest.Start(t, resttest.Options{Unfinalized: true})
-	w.Log.UpgradeTo(t, state.Release12-1)
-	r := ringOf(t, w, 3, stockWithLogins)
-	r.spec.Goal = migration.Secure
-	for _, n := range r.nodes {
-		n.facts.CanRelay = true
-	}
-	r.turn()
-
-	wantText(t, "warnings", r.plan().Secure.Warnings, "csm system finalize-upgrade")
-	r.start()
-	r.wantRelays("")
-	r.stuckAt("needs your passwords", "n1 n2 n3")
 }
 
 func TestRacksAreAcceptedBeforeTheAgentsHaveALogin(t *testing.T) {

@@ -44,9 +44,7 @@ func newScene(goal string, level int, racks string) *scene {
 	s := &scene{seen: &ring.SeenClients{}}
 	s.run = &run{name: "run", Spec: Spec{Goal: goal, Quiet: time.Hour}, State: Running, Level: level, Look: lastRequest}
 	s.facts = facts{now: now, index: 9, width: ring.RackWidth, frozen: map[string]string{}, datacenterSizes: map[string]int{},
-		byName: map[string]*move.Standing{}, clients: func() ring.SeenClients { return *s.seen },
-		rules: rules{checksPeers: true, keepsProtections: true, sparesRing: true, patchesPods: true, judgesEachRestart: true,
-			bearsRepairs: true, watchesTogether: true, restartsRacks: true, asksRing: true, isRelease13: true}}
+		byName: map[string]*move.Standing{}, clients: func() ring.SeenClients { return *s.seen }, isRelease13: true}
 	s.Progress, s.Asked, s.Listed, s.Watched = s.ago(5*time.Minute), s.ago(0), s.ago(0), s.ago(2*time.Hour)
 	if goal == Secure {
 		s.Secure = &securing{RolesWritten: true}
@@ -304,8 +302,6 @@ func byRack(s *scene)        { s.Spec.ByRack = true }
 func goingBack(s *scene)     { s.Back = true }
 func turning(s *scene)       { s.Back, s.Turning = true, true }
 func outsideWindow(s *scene) { s.window = []Reason{{Code: "window"}} }
-func before12(s *scene)      { s.asksRing = false }
-func beforeRacks(s *scene)   { s.restartsRacks = false }
 func justRestarted(s *scene) { s.Progress = s.Asked }
 
 // ringWith lets one member stand for each node. So the ring loses these keyspaces with any node, and nothing more with a second.

@@ -41,7 +41,6 @@ func TestARunRestartsOnlyWhileAllIsWell(t *testing.T) {
 	r.gives("running 1 [] frozen", "it has missed the permission", permitted("a"), expired, func(s *scene) { s.frozen["a"] = "frozen" })
 	r.gives("running 1 [a] restarting", "it still has time", permitted("a"), func(s *scene) { s.frozen["a"] = "frozen" })
 
-	r.gives("running 1 [b] restarting", "older controllers wait for one node too", beforeRacks, restarting("b"))
 	r.gives("running 1 [bc] restarting restarting", "a rack has a free place", byRack, done("a"), restarting("b"), inOneRack)
 	r.gives("running 1 [c] restarting", "the last node restarts", byRack, done("ab"), restarting("c"))
 
@@ -54,8 +53,6 @@ func TestARunRestartsOnlyWhileAllIsWell(t *testing.T) {
 		return fmt.Sprint(s.those(func(m *member) bool { return m.Until != 0 }), " ", s.Last, " ", s.Look != lastRequest)
 	}, ready("abcd"), byRack)
 	r.gives("a a false", "a permission begins the turn of a rack")
-	r.gives("bc a false", "older controllers take a whole batch, and store no turn", beforeRacks, inOneRack, done("a"), onMembers("d", func(m *member) { m.Done = true }),
-		runsAt("d", tlschange.Accept), func(s *scene) { s.member("a").Step = 0 })
 	r.gives("  true", "the ring is asked while a person restarts", byHand("a"), askedAgo(time.Minute))
 	r.gives("b b false", "but not while a hook does", done("a"), askedAgo(time.Minute))
 
@@ -87,7 +84,6 @@ func TestWhichNodesCountAsRestarting(t *testing.T) {
 	}, restarting("a"), inPhase("c", agentv1.StepPhase_STEP_PHASE_DONE))
 	r.gives("a", "the turn stays with the last permission")
 	r.gives("c", "it follows a restart by hand", byHand("c"))
-	r.gives("a", "older controllers store no turn", byHand("c"), beforeRacks)
 }
 
 func TestWhatComesBetweenTwoPasses(t *testing.T) {
@@ -136,7 +132,6 @@ func TestARollbackBeginsWhereTheNodesAre(t *testing.T) {
 
 	r := ruleOf(t, MutualTLS, tlschange.Accept, "a b c", ask, runsAt("abc", tlschange.Encrypt), allowing(allClients))
 	r.gives(1, "they are ahead of a restored state", turning)
-	r.gives(0, "older controllers do not look", turning, func(s *scene) { s.checksPeers = false })
 
 	r = ruleOf(t, MutualTLS, tlschange.Accept, "a b c", func(s *scene) any { return s.isOvertaken(s.facts) }, runsAt("a", tlschange.Require))
 	r.gives(true, "a pod has got an earlier patch", goingBack)
@@ -146,7 +141,6 @@ func TestARollbackBeginsWhereTheNodesAre(t *testing.T) {
 
 	r = ruleOf(t, MutualTLS, tlschange.Accept, "a b c", ask, runsAt("abc", tlschange.Require), goingBack, allowing(allClients))
 	r.gives(2, "it turns again")
-	r.gives(1, "older controllers go on", func(s *scene) { s.judgesEachRestart = false })
 }
 
 func TestPodsGetOnePatchForEachPass(t *testing.T) {
@@ -161,7 +155,6 @@ func TestPodsGetOnePatchForEachPass(t *testing.T) {
 	r.gives("running 1 [] apply-patch", "one never needed it", onMembers("a", func(m *member) { m.Origin = m.Origin.After(1, false) }), done("a"))
 	r.gives("running 1 [] apply-patch", "a host has the settings", onNodes("a", func(n *move.Standing) { n.Migration.Doors = nil }), done("a"))
 	r.gives("running 1 [] preparing", "a restart without a change is a step", onMembers("a", func(m *member) { m.Force = true }))
-	r.gives("running 1 [] preparing", "older controllers know no pods", func(s *scene) { s.patchesPods = false })
 
 	r = ruleOf(t, MutualTLS, tlschange.Accept, "a b c", func(s *scene) any { return s.hasNewPod(s.facts, s.member("a")) }, pods("a"), runsAt("a", 1))
 	r.gives(true, "it runs with the patch")
@@ -174,7 +167,6 @@ func TestPodsGetOnePatchForEachPass(t *testing.T) {
 	r = ruleOf(t, Secure, tlschange.Require, "a b c", nextNodes, pods("c"))
 	r.gives("", "hosts wait for the logins of pods")
 	r.gives("a", "but for nothing else", skipping(StageLogins))
-	r.gives("a", "older controllers do not", beforeRacks)
 }
 
 func TestAPodThatMayHaveJustStartedIsNoBlocker(t *testing.T) {
@@ -272,7 +264,6 @@ func TestAWeakenedNodeThatHasLostItsRingRestartsFirst(t *testing.T) {
 	r.gives("would-weaken", "an edit since the plan")
 	r.gives("would-weaken", "an edit before the plan, of a required protection", from(stockSettings), tls)
 	r.gives("", "an unreadable file", onNodes("a", func(n *move.Standing) { n.Migration.File = nil }))
-	r.gives("", "older controllers", func(s *scene) { s.keepsProtections = false })
 
 	r = ruleOf(t, MutualTLS, 1, "a b c", weaker, from(secured), loads("a", stockSettings))
 	r.gives("", "a migration writes the file itself")
@@ -291,7 +282,6 @@ func TestARunKeepsThePromiseOfItsPlan(t *testing.T) {
 	r := inPass(t, 0, func(s *scene) any { return s.newPromise(s.facts) })
 	r.gives("<nil>", "the ring is unknown")
 	r.gives("&{[] false}", "nothing is lost", ringWith())
-	r.gives("<nil>", "older controllers", ringWith(), before12)
 	r.gives("&{[] true}", "the agents will get a login", rolesFirst, onNodes("abcdefghi", func(n *move.Standing) { n.Migration.CanRelay = true }))
 
 	r = inPass(t, 1, gateAt(beforeRestart, step.unnamedOutages), ringWith("shop"))

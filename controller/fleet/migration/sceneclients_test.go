@@ -54,12 +54,10 @@ func TestWhichClientsAPassWouldRefuse(t *testing.T) {
 	r.gives("", "all are", plain, allowing(allClients))
 	r.gives("", "it was allowed for this pass", plain, excusing(allClients))
 	r.gives("", "the node only restarts once more", plain, runsAt("a", tlschange.Require))
-	r.gives("", "older controllers judge only the pass", plain, func(s *scene) { s.judgesEachRestart = false })
 
 	r = inPass(t, tlschange.Require, gateAt(beforePass, step.refusedClients), plain)
 	r.gives("plaintext-client", "it was allowed for the previous pass", excusing(allClients))
 	r.gives("plaintext-client", "the nodes have the settings early", runsAt("abcdefghi", tlschange.Require))
-	r.gives("plaintext-client", "with older controllers", func(s *scene) { s.judgesEachRestart = false })
 	ruleOf(t, MutualTLS, tlschange.Require, "a", r.ask).gives("plaintext-client", "a migration has no session of its own",
 		client("a", ring.Client{Driver: ring.ControllerDriver}))
 
@@ -112,7 +110,6 @@ func TestEachRoleHasRightsBeforePermissionsAreChecked(t *testing.T) {
 	r.gives("role-without-rights", "in a ring that had logins", shop, func(s *scene) { s.Secure.Had = []string{StageLogins} })
 	r.gives("", "a role with grants", shop, func(s *scene) { s.Secure.Covered = []string{"shop"} })
 	r.gives("", "a bundle's role", application)
-	r.gives("role-without-rights", "with older controllers", application, before12)
 	r.gives("", "no login", client("a", overTLS))
 	r.gives("", "no permissions", shop, skipping(StagePermissions))
 	r.gives("", "the way back", shop, goingBack)
@@ -141,7 +138,6 @@ func TestEachClientShowsAPasswordBeforeTheLastOpenNodeCloses(t *testing.T) {
 	r.gives("client-unproved", "a client of a pod", client("a", overTLS))
 	r.gives("", "with a login", client("a", loggedIn("shop")))
 	r.gives("", "a client of hosts", client("b", overTLS))
-	r.gives("client-unproved", "with older controllers", client("b", overTLS), beforeRacks)
 	r.gives("", "no logins", client("a", overTLS), skipping(StageLogins))
 
 	r = ruleOf(t, Secure, tlschange.Require, "a|b|cd e|fg h", nextNodes)
@@ -151,7 +147,6 @@ func TestEachClientShowsAPasswordBeforeTheLastOpenNodeCloses(t *testing.T) {
 	r.gives("a", "the only nodes follow in order", done("cf"))
 	ruleOf(t, Secure, tlschange.Require, "a b|c", nextNodes).gives("c", "but before the rest", done("a"))
 	r.gives("a", "no logins", skipping(StageLogins))
-	r.gives("a", "older controllers", func(s *scene) { s.watchesTogether = false })
 
 	r = inPass(t, tlschange.Encrypt, func(s *scene) any { return s.datacenters(s.facts)["dc0"].Canaries })
 	r.gives("[]", "a restart in an earlier pass makes no canary", done("a"))
@@ -204,7 +199,6 @@ func watchAt(at moment) func(*scene) any {
 
 func TestHowLongClientsAreWatchedBeforeAStep(t *testing.T) {
 	noAccess := skipping(StageLogins, StagePermissions)
-	older := func(s *scene) { s.watchesTogether = false }
 
 	r := inPass(t, tlschange.Require, watchAt(beforePass))
 	r.gives("quiet period", "a pass that refuses clients")
@@ -224,7 +218,6 @@ func TestHowLongClientsAreWatchedBeforeAStep(t *testing.T) {
 	r.gives("new lists", "it has been watched", done("b"), canariesIn("dc0"), clearedIn("dc0"))
 	r.gives("quiet period", "the watch has only begun", done("b"), canariesIn("dc0"))
 	r.gives("quiet period", "the watch was from before it", done("b"), clearedIn("dc0"))
-	r.gives("new lists", "older controllers accept that", done("b"), clearedIn("dc0"), older)
 	r.gives("new lists", "a data centre with a second node needs none first", encrypted)
 
 	r = ruleOf(t, Secure, tlschange.Require, "a|b c", watchAt(beforeEdit))
@@ -247,8 +240,7 @@ func TestHowLongClientsAreWatchedBeforeAStep(t *testing.T) {
 	r = inPass(t, tlschange.Require, watchAt(beforeRetire))
 	r.gives("new lists", "canaries have shown all roles", both)
 	r.gives("quiet period", "one watch was cut short", both, clearedIn("dc0"))
-	r.gives("new lists", "older controllers accept that", both, clearedIn("dc0"), older)
-	r.gives("quiet period", "but no missing canary", canariesIn("dc0"), older)
+	r.gives("quiet period", "a canary is missing", canariesIn("dc0"))
 	r.gives("none", "the role stays", skipping(StageRetire))
 }
 
@@ -284,7 +276,6 @@ func TestAQuietPeriodCountsOnlyWhileAllListTheirClients(t *testing.T) {
 
 	isNew := onNodes("c", func(n *move.Standing) { n.Met, n.Running = false, false })
 	r.gives("", "it has never started", blind("c"), isNew)
-	r.gives("clients-unknown", "with older controllers", blind("c"), isNew, func(s *scene) { s.judgesEachRestart = false })
 	r.gives("clients-unknown", "it runs outside the ring", blind("c"), onNodes("c", func(n *move.Standing) { n.Met = false }))
 	r.gives("clients-unknown", "it has stopped unseen", blind("c"), onNodes("c", func(n *move.Standing) { n.Running = false }))
 	rule{t, r.start, advises("start it,", beforeEdit, step.unwatchedClients)}.gives(true, "the remedy", blind("c"),
@@ -304,7 +295,6 @@ func TestAQuietPeriodCountsOnlyWhileAllListTheirClients(t *testing.T) {
 	r.gives("checking", "it has just got its login", blind("c"), justRestarted)
 	r.gives("clients-unknown", "it will get none", blind("c"), justRestarted, func(s *scene) { s.Secure.RolesWritten = false })
 	r.gives("clients-unknown", "the goal has no roles", blind("c"), justRestarted, func(s *scene) { s.Secure = nil })
-	r.gives("clients-unknown", "older controllers", blind("c"), justRestarted, before12)
 
 	r = ruleOf(t, Secure, tlschange.Require, "abc def ghi", r.ask, skipping(StageLogins), byRack, ringWith())
 	r.gives("", "its rack is restarting", done("bc"), away("c"))
@@ -333,7 +323,6 @@ func TestABriefClientHoldsAStepThatMayCutItOff(t *testing.T) {
 	r.gives("", "its node is removed", onLook("c", func(l *ring.Look) { l.Node = "z" }))
 	r.gives("", "a node is blind", blind("d"))
 	r.gives("", "there is no quiet period", func(s *scene) { s.Spec.Quiet = 0 })
-	r.gives("", "older controllers", before12)
 	rule{t, r.start, func(s *scene) any { return s.step(beforeEdit, "a").readsHistory() }}.gives(true, "logins without a quiet period", encrypted)
 	inPass(t, tlschange.Require, gateAt(beforeRetire, step.briefClients), skipping(StageLogins), done("abcdefghi")).
 		gives("brief-client", "it may be cassandra", brief("c", 0))

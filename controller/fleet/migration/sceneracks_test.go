@@ -62,7 +62,6 @@ func TestHowManyNodesRestartAtOnce(t *testing.T) {
 	r.gives(false, "the pass adds logins")
 	r.gives(true, "it skips them", skipping(StageLogins))
 	r.gives(true, "the goal has none", func(s *scene) { s.Secure = nil })
-	r.gives(false, "older controllers", skipping(StageLogins), beforeRacks)
 
 	r = ruleOf(t, Secure, tlschange.Accept, wideRacks, func(s *scene) any { return s.widthOf(s.Spec) })
 	r.gives(1, "not by rack")
@@ -112,7 +111,6 @@ func TestWhichNodesNeedNotBeUpForARestart(t *testing.T) {
 	r.gives("", "it renews", closing("other-moves", "e"))
 	r.gives("", "it is a pod", pods("e"), stopped("e"))
 	r.gives("", "it has no agent", seenDown("z"))
-	r.gives("", "older controllers", beforeRacks, stopped("e"))
 	r.gives("", "the ring is unknown", stopped("e"), func(s *scene) { s.picture = ring.Picture{} })
 
 	r.gives("", "its restart may have cut it off", done("e"), seenDown("e"))
@@ -194,7 +192,6 @@ func TestARestartWaitsForRepairsForALimitedTime(t *testing.T) {
 
 	r := inPass(t, tlschange.Accept, gateAt(beforeRestart, step.runningRepairs), working("c", "repair"))
 	r.gives("busy", "a repair runs")
-	r.gives("", "older controllers hold it elsewhere", func(s *scene) { s.bearsRepairs = false })
 	r.gives("", "the wait has ended", waitingSince(maxRepairWait, ""))
 	r.gives("busy", "it was another node's", waitingSince(maxRepairWait, ""), progress)
 	r.gives("", "a rack waits once", byRack, waitingSince(maxRepairWait, "dc0/r0"), progress)

@@ -56,7 +56,6 @@ func TestAMemberWithoutAnAgentHoldsWhatCouldCutItOff(t *testing.T) {
 
 	r = inPass(t, tlschange.Accept, r.ask, stranger, goingBack)
 	r.gives("no-agent", "it gives up TLS")
-	r.gives("", "older controllers", func(s *scene) { s.checksPeers = false })
 }
 
 func TestAnUnsettledRingHoldsARestart(t *testing.T) {
@@ -89,7 +88,6 @@ func TestARestartNeedsNewAnswersWithoutAnObjection(t *testing.T) {
 	r.gives("checking", "the links are about to change")
 	r.gives("checking", "the answers are old", askedAgo(time.Hour), onLinks("c", func(l *agentv1.LinkCheck) { l.Look = lastRequest }))
 	r.gives("checking", "the way back", goingBack)
-	r.gives("", "with older controllers", goingBack, func(s *scene) { s.checksPeers = false })
 	r.gives("", "the links stay", from(stockSettings.After(tlschange.Require, false)))
 	inPass(t, tlschange.Accept, r.ask).gives("", "the links only gain a way", unanswered("c"))
 	rule{t, r.start, gateAt(beforeEdit, step.oldAnswers)}.gives("", "an edit that concerns no client")
@@ -126,12 +124,10 @@ func TestTheRingIsAskedOnlyWhenThatCanHelp(t *testing.T) {
 	r.gives("false window", "outside a window")
 	r.gives("false window", "no client matters", allowing(allClients))
 	r.gives("true checking window", "a quiet period goes on", done("b"))
-	r.gives("true checking window", "older controllers", func(s *scene) { s.sparesRing = false })
 
 	large := func(s *scene) { s.nodes = make([]move.Standing, 500) }
 	r = inPass(t, 1, func(s *scene) any { return s.healthInterval() }, large)
 	r.gives(2*time.Minute, "a large ring")
-	r.gives(time.Minute, "with older controllers", func(s *scene) { s.sparesRing = false })
 }
 
 func TestEachPairOfNodesCanLinkBeforeTheLinksChange(t *testing.T) {
@@ -202,8 +198,6 @@ func TestARestartCutsOffNoPeer(t *testing.T) {
 	r.gives("peer-cut-off", "which is unknown", runsAt("c", 0), unknown)
 	r.gives("", "the node does not lose itself", runsAt("a", 0))
 	r.gives("", "a peer is away on the way forward", away("c"))
-	r.gives("", "older controllers", runsAt("c", 0), func(s *scene) { s.checksPeers = false })
-	r.gives("peer-cut-off", "somewhat older ones", runsAt("c", 0), func(s *scene) { s.judgesEachRestart = false })
 
 	back := func(level int) rule {
 		return ruleOf(t, MutualTLS, level, "a b c", lost, goingBack, runsAt("abc", level+1), away("c"))
@@ -226,7 +220,6 @@ func TestARestartCutsOffNoPeer(t *testing.T) {
 	r = ruleOf(t, Restart, 1, "a b", lost)
 	r.gives("peer-cut-off", "a plain restart loads an edit", edited)
 	r.gives("", "its file is unreadable", onNodes("a", func(n *move.Standing) { n.Migration.File = nil }))
-	r.gives("", "older controllers", edited, func(s *scene) { s.judgesEachRestart = false })
 
 	undo := advises("undo the edit", beforeRestart, step.lostLinks)
 	rule{t, r.start, undo}.gives(true, "the edit is to blame", edited)
@@ -276,7 +269,6 @@ func TestALargeRingAsksWitnessesBeforeEachRestart(t *testing.T) {
 	r.gives("", "it has missed an earlier request", witnessing("abcd"), silent("d"), func(s *scene) { s.member("d").Look += 2 })
 	r.gives("checking", "the ring does not watch", witnessing("abc"), func(s *scene) { s.Watching = false })
 	r.gives("", "any witness serves within a rack", byRack, done("bc"), witnessing("d"))
-	r.gives("", "older controllers ask all", func(s *scene) { s.sparesRing = false })
 	rule{t, r.start, gateAt(beforePatch, step.unhealthyRing)}.gives("", "so does a patch")
 
 	r = ruleOf(t, Secure, tlschange.Accept, largeRing, func(s *scene) any {
@@ -337,7 +329,6 @@ func TestWhomAWaitingRestartAsksAgain(t *testing.T) {
 
 	waitingFor(Reason{Code: "busy", Until: end}).gives("", "the agents report the end of a repair")
 	waitingFor(Reason{Code: "hints", Until: end}).gives("", "and that of hints")
-	waitingFor(Reason{Code: "hints", Until: end}).gives("witnesses", "older controllers ask", beforeRacks)
 
 	r = rule{t, start, asks(Reason{Code: memberDown, Node: "k"})}
 	r.gives("all", "old views list a running node as down", seenDown("k"), askedAgo(time.Hour))
@@ -370,7 +361,6 @@ func TestARunSleepsOnlyIfNothingCanHappen(t *testing.T) {
 	}
 	r = ruleOf(t, MutualTLS, tlschange.Accept, largeRing, awaited, watching, witnessing("abc"), ready("a"))
 	r.gives("[a]", "a restart begins in a large ring")
-	r.gives("[]", "older controllers", beforeRacks)
 	ruleOf(t, MutualTLS, tlschange.Accept, "a b c", awaited).gives("[]", "a small ring", restarting("a"))
 
 	r = inPass(t, tlschange.Accept, func(s *scene) any { return s.hasNews(s.node("a"), s.now) }, restarting("a"))

@@ -193,9 +193,6 @@ func (d *draft) addsNothingTo(earlier *run) bool {
 	if earlier.State != Done || slices.ContainsFunc(earlier.Secure.Skipped, s.runs) {
 		return false
 	}
-	if !d.keepsProtections {
-		return len(earlier.members) == len(d.members)
-	}
 
 	lostReplicas := s.runs(StageReplication) && d.requires(tlschange.RoleReplicas)
 	rolesDiffer := d.roles != nil && len(d.roleStages()) > 0 || s.runs(StageRetire) || lostReplicas

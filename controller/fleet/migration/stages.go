@@ -36,7 +36,7 @@ type stage struct {
 	back string
 	// needs are the earlier stages without which this one is left out.
 	needs []string
-	// partOf is the stage that included this one in an earlier release. A run stores the part only if the operator has chosen about it.
+	// partOf is the stage that includes this one by default. A run stores the part only if the operator has chosen about it.
 	partOf string
 
 	// obstacle makes the stage optional: a run has it only in Spec.Doors. It says why the ring cannot have the stage, or returns "".

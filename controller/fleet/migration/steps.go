@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -46,9 +45,6 @@ func ReadSteps(ctx context.Context, q state.Querier, now time.Time) (health.Step
 
 // readJustEnded returns the clusters of the runs that have ended within settleTime, and were not aborted.
 func readJustEnded(ctx context.Context, q state.Querier, now time.Time) ([]string, error) {
-	if in, err := state.InForce(ctx, q, nodetarget.Since); !in {
-		return nil, err
-	}
 	return state.Collect(ctx, q, state.Text, `SELECT cluster FROM ring_migrations WHERE end_ms > ? AND run ->> 'State' <> ?`,
 		now.Add(-settleTime).UnixMilli(), Aborted)
 }

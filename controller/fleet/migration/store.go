@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
-	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -40,17 +39,10 @@ const keepMigrations = 10
 // Module returns the tables and commands of this package.
 func Module() state.Module {
 	return state.Module{
-		Name: "migration",
-		Migrations: []state.Migration{{Number: nodetarget.Since, SQL: schema + nodetarget.Schema,
-			Opens: "migrations of running rings to mutual TLS (csm migration)"}},
-		Alterations: []state.Alteration{{Number: schemaPeerGates, Opens: "migrations that go back from the settings that the nodes run"},
-			{Number: schemaSecure, Opens: "securing a running ring (csm cluster secure)"},
-			{Number: schemaLocalLogins, Opens: "logins that survive the loss of one of two nodes (csm cluster secure --add local-logins)"},
-			{Number: schemaUndoInOrder, Opens: "rollbacks of several migrations, newest first"},
-			{Number: schemaPatches, Opens: "securing a ring in pods by patches of its manifest (csm cluster secure --manifest)"},
-			{Number: schemaEachRestart, Opens: "migrations that check the clients before each restart, and follow a ring that grows or shrinks"},
-			{Number: schemaOneWatch, Opens: "one quiet period for all canaries, which resume can shorten"},
-			{Number: schemaRacks, Opens: "securing by rack, and restarts beside a node that is down (csm cluster secure --by-rack)"}},
+		Name:       "migration",
+		Migrations: []state.Migration{{Number: 1140, SQL: schema + nodetarget.Schema}},
+		Alterations: []state.Alteration{{Number: 9670}, {Number: 9750}, {Number: 9960}, {Number: 9975},
+			{Number: 10020}, {Number: 10040}, {Number: 10060}, {Number: 10070}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyStart)
 			state.Handle(r, applyAdvance)
@@ -90,9 +82,6 @@ func readRuns(ctx context.Context, q state.Querier, where string, args ...any) (
 
 // readBareRuns is readRuns without their members.
 func readBareRuns(ctx context.Context, q state.Querier, where string, args ...any) ([]*run, error) {
-	if in, err := state.InForce(ctx, q, nodetarget.Since); !in {
-		return nil, err
-	}
 	return state.Collect(ctx, q, func(row state.Scanner) (*run, error) {
 		r, data := &run{}, []byte(nil)
 		if err := row.Scan(&r.name, &data, &r.revision); err != nil {

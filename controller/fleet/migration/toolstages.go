@@ -17,9 +17,6 @@ const finalizeFirst = "run `csm system finalize-upgrade --reason ...` first"
 func (r *run) hasJMXLogin() bool { return slices.Contains(r.Spec.Doors, tlschange.JMXLogin) }
 
 func (d *draft) whyNoJMXLogin() string {
-	if !d.asksRing {
-		return finalizeFirst
-	}
 	return d.cluster.Obstacle(tlschange.JMXLogin)
 }
 
@@ -53,9 +50,6 @@ func (f facts) storagePort() string {
 }
 
 func (d *draft) whyNoRestorePort() string {
-	if !d.asksRing {
-		return finalizeFirst
-	}
 	if why := d.cluster.Obstacle(tlschange.RestorePort); why != "" {
 		return why
 	}

@@ -140,7 +140,7 @@ func (s step) neededBlindNodes() []Reason {
 
 // awaitsAgentLogins reports whether the blind nodes lack only the login that the run has just created for them.
 func (s step) awaitsAgentLogins(blind []Reason) bool {
-	if !s.asksRing || s.Secure == nil {
+	if s.Secure == nil {
 		return false
 	}
 	if !s.Secure.RolesWritten || s.now.Sub(time.UnixMilli(s.Progress)) > maxLoginDelay {
@@ -166,7 +166,7 @@ func blindNodes(f facts, withTLS bool) (out []Reason) {
 		isNew, mayHideClients := !n.Met && !n.Running, withTLS || n.Connections >= maxConnections // an agent reports plaintext clients first
 
 		switch {
-		case f.judgesEachRestart && isNew: // it may need its settings before it can start
+		case isNew: // it may need its settings before it can start
 			continue
 		case !n.Connected:
 			why, remedy = "its agent is not connected", agentAwayRemedy(l.Node)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -25,16 +24,9 @@ func undoableRuns(newestFirst []*run) []*run {
 
 // judgeWayBack decides whether an ended run may go back.
 func (r *run) judgeWayBack(a *state.Apply, hasSuccessor bool) (superseded bool, err error) {
-	if !a.InForce(protection.Schema) {
-		return hasSuccessor, nil
-	}
-
 	runs, err := readHistory(a.Context(), a.Querier(), r.Spec.Cluster)
-	switch {
-	case err != nil:
+	if err != nil {
 		return false, err
-	case !a.InForce(schemaUndoInOrder):
-		return r.judgeOnlyNewest(runs, hasSuccessor)
 	}
 	return r.judgeUndo(runs, hasSuccessor)
 }
@@ -97,7 +89,7 @@ func (r *run) skipUndonePasses(f facts) {
 
 // withoutUndoable removes from names the runs that the cluster's way back needs.
 func withoutUndoable(a *state.Apply, cluster string, names []string) ([]string, error) {
-	if len(names) == 0 || !a.InForce(schemaUndoInOrder) {
+	if len(names) == 0 {
 		return names, nil
 	}
 

@@ -99,7 +99,7 @@ func (r *run) isCutOff(f facts, m *member) bool {
 // weakeningReasons holds a restart that would turn off a required protection, or one that the confirmed plan kept.
 func (r *run) weakeningReasons(f facts, m *member) []Reason {
 	file := fileSettings(f.node(m.node))
-	if !f.keepsProtections || file == nil {
+	if file == nil {
 		return nil
 	}
 	if r.Back { // a rollback is meant to weaken

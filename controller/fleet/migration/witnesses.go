@@ -26,13 +26,10 @@ const (
 	intervalPerNode, maxInterval = 240 * time.Millisecond, 4 * time.Minute
 )
 
-func (r *run) asksWitnesses(f facts) bool { return f.sparesRing && len(r.members) > maxWholeRing }
+func (r *run) asksWitnesses() bool { return len(r.members) > maxWholeRing }
 
 // healthInterval is the longest pause between two requests to the whole ring.
 func (f facts) healthInterval() time.Duration {
-	if !f.sparesRing {
-		return ring.HealthRequestInterval
-	}
 	return min(max(time.Duration(len(f.nodes))*intervalPerNode, ring.HealthRequestInterval), maxInterval)
 }
 
@@ -118,7 +115,7 @@ func (s step) refreshForRestart(reasons []Reason) []Reason {
 	case f.isOutsideWindow():
 		r.stopWatching()
 		r.Asleep = s.awaitsOnlyWindow(reasons)
-	case !r.asksWitnesses(f):
+	case !r.asksWitnesses():
 		r.refreshHealth(f, reasons)
 	case !r.Watching:
 		r.Watching = true
@@ -148,7 +145,7 @@ func (s step) awaitsOnlyWindow(reasons []Reason) bool {
 
 // unwatched leaves out the waits whose end the agents report unasked.
 func (s step) unwatched(reasons []Reason) []Reason {
-	return slices.DeleteFunc(slices.Clone(reasons), func(x Reason) bool { return s.restartsRacks && (isRepairWait(x) || isHintWait(x)) })
+	return slices.DeleteFunc(slices.Clone(reasons), func(x Reason) bool { return isRepairWait(x) || isHintWait(x) })
 }
 
 // isOldOutage reports whether a reason is about a node that runs again after an outage. The whole ring may still list it as down.
@@ -208,7 +205,7 @@ func (r *run) withNeighbours(f facts, at int) []string {
 // awaitRestarts spares the leader a decision each second while the nodes of a large ring restart. Anything else that happens
 // meanwhile is judged before the next restart.
 func (r *run) awaitRestarts(f facts) {
-	if !f.restartsRacks || !r.asksWitnesses(f) {
+	if !r.asksWitnesses() {
 		return
 	}
 	for _, m := range r.restartingMembers(f) {

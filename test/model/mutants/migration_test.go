@@ -15,7 +15,6 @@ const (
 	migrationLinks    = "controller/fleet/migration/linkgates.go"
 	migrationMain     = "controller/fleet/migration/migration.go"
 	migrationMembers  = "controller/fleet/migration/members.go"
-	migrationPlan     = "controller/fleet/migration/plan.go"
 	migrationRepairs  = "controller/fleet/migration/repairs.go"
 	migrationRing     = "controller/fleet/migration/ringgates.go"
 	migrationRoles    = "controller/fleet/migration/roles.go"
@@ -85,7 +84,7 @@ var migrationEdits = []edit{
 	openAt(migrationWatch, "unwatchedClients() []Reason", "beforeRetire"),
 
 	// The parts of the gates.
-	neverTrue(migrationRing, "s.checksPeers && s.to < tlschange.Encrypt"),
+	neverTrue(migrationRing, "s.to < tlschange.Encrypt"),
 	neverFalse(migrationCanary, "slices.Contains(d.Canaries, s.Node)"),
 	{migrationWitness, "[]uint64{s.Look, s.WitnessLook}", "[]uint64{s.WitnessLook}"},
 
@@ -109,10 +108,9 @@ var migrationEdits = []edit{
 	neverTrue(migrationApply, "len(d.blockers) > 0"),
 	neverTrue(migrationApply, "d.hash(passes) != hex.EncodeToString(c.PlanHash)"),
 	neverTrue(migrationApply, "superseded && r.Ended != 0"),
-	neverTrue(migrationApply, "f.judgesEachRestart && len(f.nodes) == 0"),
+	neverTrue(migrationApply, "len(f.nodes) == 0"),
 	{migrationApply, "r.noteGrowth()", ""},
 	neverTrue(migrationMain, "len(later) > 0"),
-	neverFalse(migrationPlan, "!d.judgesEachRestart"),
 	neverTrue(migrationBlockers, "!tlschange.Same(file, runningSettings(n))"),
 	neverTrue(migrationBlockers, "!known || version.Before(safeLoginsRelease)"),
 	neverTrue(migrationBlockers, `d.Spec.ByRack && why != ""`),

@@ -37,7 +37,7 @@ var onlyWords = regexp.MustCompile(`^(describe|advise|explain|display)|^[a-z]+(R
 var places = []place{
 	// Securing, and the ring.
 	{dir: "controller/fleet/migration", leftOut: `accessstages apply blockers choice declare draft endpoints estimate export facts finish impact locallogins
-		members migration outages paths plan podsback released roles rolesfirst run runstages secureview stages steps store tools toolstages
+		members migration outages paths plan podsback roles rolesfirst run runstages secureview stages steps store tools toolstages
 		upcoming view waits warnings wayback`},
 	{dir: "controller/fleet/migration/canary"},
 	{dir: "controller/fleet/ring"},

@@ -66,7 +66,7 @@ var rotationEdits = []edit{
 	{viewFile, `	if more {`, `	if false && more {`},
 	{viewFile, "if s.r.phase.Undo() {\n\t\toutgoing, stays", "if false {\n\t\toutgoing, stays"},
 	{outsideFile, `if n.Incarnation == 0 ||`, `if true || n.Incarnation == 0 ||`},
-	{outsideFile, `minds && n.Agent == record.Revoked ||`, `false && minds && n.Agent == record.Revoked ||`},
+	{outsideFile, `n.Agent == record.Revoked ||`, `false && n.Agent == record.Revoked ||`},
 	{outsideFile, `case i >= 0:`, `case false:`},
 	{outsideFile, `n.Running && n.Connected, "normal"`, `true, "normal"`},
 	{seenFile, `if side == phases.After {`, `if side != phases.Unknown {`},

@@ -87,7 +87,7 @@ func newLargeWorld(t testing.TB, nodes int, wholeRacks bool) *world {
 		r.seeds, first = append(r.seeds, fmt.Sprint("n", first), fmt.Sprint("n", first+1)), first+size
 	}
 
-	w := newWorld(t, startController(t, 0), r)
+	w := newWorld(t, startController(t, r), r)
 	w.random = rand.New(rand.NewPCG(1, 0))
 	return w
 }

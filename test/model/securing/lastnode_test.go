@@ -10,7 +10,7 @@ import (
 
 func TestTheLastNodeKeepsRunningIfItsPeerDiesDuringItsRestart(t *testing.T) {
 	r := runs[slices.IndexFunc(runs, func(r run) bool { return r.name == "two" })]
-	w, struck := newWorld(t, startController(t, r.schema), r), false
+	w, struck := newWorld(t, startController(t, r), r), false
 
 	w.play(func() {
 		isRestarting := slices.ContainsFunc(w.hosts, func(h *host) bool { return h.restart != nil })

@@ -106,7 +106,7 @@ func (w *world) judgeRestart(h *host) {
 		}
 	}
 
-	if wait := w.whyTooEarly(h); wait != "" && w.schema == 0 {
+	if wait := w.whyTooEarly(h); wait != "" {
 		w.failf("%s restarts without the wait for %s", h.name, wait)
 	}
 }

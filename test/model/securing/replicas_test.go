@@ -73,15 +73,6 @@ func groupOf(name string, k placement.Keyspace) *agentv1.KeyspaceGroup {
 	return group
 }
 
-// summary returns what CSM reads instead until its upgrade is finalized. Such runs have one data centre, and the default keyspace.
-func (w *world) summary() *agentv1.Placement {
-	p := &agentv1.Placement{Replicas: 3, AuthReplicas: 1, Thin: new("")}
-	if w.isReplicated {
-		p.AuthReplicas = 3
-	}
-	return p
-}
-
 // placeReplicas returns the ranges of the data, with all owners up. Its nodes are in the order of w.replicasOn.
 func (w *world) placeReplicas() *placement.Ring {
 	if owners := w.owners(); !slices.Equal(owners, w.replicasOn) {

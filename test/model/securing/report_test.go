@@ -215,7 +215,7 @@ func (w *world) clientsOf(h *host) []*client {
 func (w *world) checkHealth(h *host) health {
 	look, now := h.agent.target.GetLook(), timestamppb.New(w.now())
 	out := health{look: look, process: h.process.ID, listed: w.clientsOf(h), links: w.checkLinks(h), watched: w.now(), relisted: w.now(),
-		facts:   &agentv1.HealthFacts{Time: now, Look: look, Placement: w.summary(), Keyspaces: w.keyspaces()},
+		facts:   &agentv1.HealthFacts{Time: now, Look: look, Keyspaces: w.keyspaces()},
 		clients: &agentv1.ClientFacts{Time: now}}
 	if h.running == nil {
 		out.clients.Unseen = "Cassandra is not running"

@@ -40,8 +40,8 @@ type run struct {
 	seeds          []string
 	// isLarge gives restarts and renewals their usual times, and leaves agents alone while they have nothing to do.
 	isLarge bool
-	// schema is the last one in force, if the upgrade is not finalized.
-	schema int
+	// isUnfinalized means that the run begins during an upgrade, with only the floor in force.
+	isUnfinalized bool
 	// cost is how much longer than others the run takes. A mishap that needs a play for each step gets that many times fewer steps.
 	cost int
 }
@@ -89,7 +89,7 @@ var runs = []run{
 	{name: "more-replicas-than-nodes", sizes: []int{3, 2}, data: byDatacenter(3, 3), spec: goal(migration.Restart)},
 	{name: "simple-strategy", sizes: []int{6}, data: simple(3), spec: goal(migration.Restart)},
 	{name: "transient-replicas", sizes: []int{3, 3}, data: transient(), spec: goal(migration.Restart)},
-	{name: "unfinalized", sizes: []int{2}, spec: goal(migration.Secure), schema: schemaOfRelease1},
+	{name: "unfinalized", sizes: []int{2}, spec: goal(migration.Secure), isUnfinalized: true},
 
 	// Half-secured rings.
 	{name: "passwords", sizes: []int{3}, spec: goal(migration.Secure), origin: origin{hasLogins: true, isTranslated: true}},
@@ -103,22 +103,16 @@ var runs = []run{
 	{name: "nodes-that-differ", sizes: []int{3}, spec: goal(migration.Secure), origin: origin{hasLogins: true, clients: []string{"optional", "off"}}},
 }
 
-// schemaOfRelease1 is the last schema of release 1.0.0.
-const schemaOfRelease1 = 10030
-
-// mishapsOf returns the mishaps of a run. Until an upgrade is finalized the rules of 1.0.0 hold, and those survive only some.
 func mishapsOf(r run) []mishap {
-	if r.schema == 0 {
-		return mishaps
+	if r.isUnfinalized {
+		return append(slices.Clone(mishaps), finalize)
 	}
-
-	survived := []string{"pause", "rollback", "failed-hook", "killed-agent", "new-leader", "freeze", "renewal", "edit", "second-command"}
-	return append(slices.DeleteFunc(slices.Clone(mishaps), func(m mishap) bool { return !slices.Contains(survived, m.name) }), finalize)
+	return mishaps
 }
 
 // listSteps plays a run without a mishap, and returns its situations.
 func listSteps(t *testing.T, r run) (steps []string) {
-	w := newWorld(t, startController(t, r.schema), r)
+	w := newWorld(t, startController(t, r), r)
 	w.play(func() { steps = append(steps, w.situation) })
 
 	t.Logf("%d steps in %d turns", len(steps), w.turns)
@@ -187,7 +181,7 @@ func sweep(t *testing.T, r run, m mishap, all []string) {
 
 	for len(steps) > 0 {
 		if csm == nil || m.name == finalize.name {
-			csm = startController(t, r.schema)
+			csm = startController(t, r)
 		}
 
 		first := steps[0]
@@ -221,11 +215,6 @@ func walkedRuns() []run {
 }
 
 func TestSeededWalksCombineMishaps(t *testing.T) {
-	if *recordUpTo != 0 {
-		recordWalks(t)
-		return
-	}
-
 	count := 300
 	if !tier.IsFull() {
 		count = 3
@@ -236,7 +225,7 @@ func TestSeededWalksCombineMishaps(t *testing.T) {
 			t.Parallel()
 			r := walkedRuns()[seed%len(walkedRuns())]
 
-			newWorld(t, startController(t, r.schema), r).walk(rand.New(rand.NewPCG(uint64(seed), 0)), mishapsOf(r))
+			newWorld(t, startController(t, r), r).walk(rand.New(rand.NewPCG(uint64(seed), 0)), mishapsOf(r))
 		})
 	}
 }

@@ -99,11 +99,8 @@ type event struct {
 	do func()
 }
 
-// startController returns a controller whose state has all of the schema, or only its numbers up to last.
-func startController(t testing.TB, last int) *resttest.World {
-	csm := resttest.Start(statetest.Measured{TB: t}, resttest.Options{Unfinalized: last != 0})
-	csm.Log.UpgradeTo(t, last)
-	return csm
+func startController(t testing.TB, r run) *resttest.World {
+	return resttest.Start(statetest.Measured{TB: t}, resttest.Options{Unfinalized: r.isUnfinalized})
 }
 
 // newWorld gives a controller a new cluster. Each world begins at the same time of day.

@@ -17,21 +17,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// Since is the schema number that introduces ring migrations. Schema is this package's part of it.
-const (
-	Since  = 1140
-	Schema = `CREATE TABLE migration_targets (node TEXT PRIMARY KEY, target BLOB NOT NULL) STRICT, WITHOUT ROWID;`
-)
+// Schema is this package's part of the SQL of package migration.
+const Schema = `CREATE TABLE migration_targets (node TEXT PRIMARY KEY, target BLOB NOT NULL) STRICT, WITHOUT ROWID;`
 
 // ReportSignal fires when a node that has a step reports. It is not a resource.
 const ReportSignal = "signals/migrations"
 
 // Read returns a node's target, or nil if no migration of its ring runs.
 func Read(ctx context.Context, q state.Querier, node string) (*agentv1.MigrationTarget, error) {
-	if in, err := state.InForce(ctx, q, Since); !in {
-		return nil, err
-	}
-
 	var data []byte
 	found, err := state.Found(q.QueryRowContext(ctx, `SELECT target FROM migration_targets WHERE node = ?`, node).Scan(&data))
 	if !found {
@@ -44,20 +37,12 @@ func Read(ctx context.Context, q state.Querier, node string) (*agentv1.Migration
 // EndsAdoption reports whether a running migration of the cluster has a confirmed plan that retires its take-over. Apply reads it,
 // and no run has that mark before state.Release13.
 func EndsAdoption(ctx context.Context, q state.Querier, cluster string) (bool, error) {
-	if in, err := state.InForce(ctx, q, Since); !in {
-		return false, err
-	}
-
 	return state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM ring_migrations WHERE cluster = ? AND end_ms = 0
 		AND run ->> 'State' = 'running' AND NOT run ->> 'Back' AND run ->> '$.Secure.EndsAdoption'`, cluster).Scan(new(int)))
 }
 
 // ClosesInternodePort reports whether a migration of the cluster is on its way to the stage nodes-only.
 func ClosesInternodePort(ctx context.Context, q state.Querier, cluster string) (bool, error) {
-	if in, err := state.InForce(ctx, q, Since); !in {
-		return false, err
-	}
-
 	return state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM ring_migrations, json_each(run, '$.Spec.Doors')
 		WHERE cluster = ? AND end_ms = 0 AND NOT run ->> 'Back' AND value = ?`, cluster, tlschange.NodesOnly).Scan(new(int)))
 }
