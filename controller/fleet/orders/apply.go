@@ -114,10 +114,6 @@ func prune(a *state.Apply, cluster string) error {
 // pruneDeleted is prune for the deleted clusters of a tenant, which place no order that would prune them. leaving is a
 // cluster that this command deletes, or empty.
 func pruneDeleted(a *state.Apply, tenant, leaving string) error {
-	if !a.InForce(state.Release12) {
-		return nil
-	}
-
 	_, err := a.Exec(`DELETE FROM signer_orders WHERE name IN (SELECT name FROM signer_orders WHERE `+state.Below("cluster")+`
 		AND cluster NOT IN (SELECT name FROM clusters WHERE name <> ?2) AND max(create_ms, not_after_ms) < ?3
 		ORDER BY placed, name LIMIT 1000)`, tenant, leaving, a.Now.Add(-day).UnixMilli())
@@ -138,8 +134,7 @@ func applyAdvance(a *state.Apply, c *clusterv1.AdvanceSignerOrder) (*clusterv1.E
 		return nil, err
 	}
 	to := State(c.State)
-	isWithdrawal := to == Replaced && a.InForce(SchemaWithdrawals)
-	isAllowed := o.State.IsUnanswered() && (to.IsUnanswered() || isWithdrawal)
+	isAllowed := o.State.IsUnanswered() && (to.IsUnanswered() || to == Replaced)
 	if o.Revision != c.Revision || !isAllowed {
 		return nil, state.Changed(c.Name)
 	}
@@ -183,7 +178,7 @@ func applyComplete(a *state.Apply, c *clusterv1.CompleteSignerOrder) (*clusterv1
 
 	leaf := ledger.Fingerprint(r)
 	if o.State == Issued && bytes.Equal(o.Leaf, leaf) {
-		if c.Chain != o.Chain && a.InForce(SchemaChains) {
+		if c.Chain != o.Chain {
 			return &clusterv1.Empty{}, applyRenewedChain(a, o, c)
 		}
 		a.Routine()

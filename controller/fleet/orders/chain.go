@@ -55,10 +55,6 @@ func crossEnd(chain []*x509.Certificate, root *x509.Certificate) time.Time {
 
 // judgeChains lets the CAs of a store's installed and newest certificates count in NotAfter and IsRevoked.
 func judgeChains(ctx context.Context, q state.Querier, all []Order) error {
-	if in, err := state.InForce(ctx, q, SchemaChains); !in {
-		return err
-	}
-
 	for k := range all {
 		o := &all[k]
 		isInUse := o.Installed || k == len(all)-1
@@ -128,9 +124,6 @@ func (s *Service) renewChain(ctx context.Context, settings Settings, o Order, ce
 		return held, nil
 	}
 
-	if !s.Store.InForce(SchemaChains) {
-		return signer.Verdict{}, state.NotUpgraded("the controllers cannot replace the chain of a certificate yet")
-	}
 	return next, ignoreTried(s.complete(ctx, settings, o, next, actor))
 }
 

@@ -30,9 +30,6 @@ type Choice struct {
 
 // ReadChoice returns the choice of a cluster.
 func ReadChoice(ctx context.Context, q state.Querier, cluster string) (c Choice, _ error) {
-	if in, err := inForce(ctx, q); !in {
-		return c, err
-	}
 	_, err := state.Found(q.QueryRowContext(ctx, `SELECT authority, announced, update_ms, revision FROM cluster_signers WHERE cluster = ?`,
 		cluster).Scan(&c.Authority, &c.Announced, state.Millis(&c.UpdateTime), &c.Revision))
 	return c, err
@@ -45,9 +42,6 @@ func Clusters(ctx context.Context, q state.Querier) ([]string, error) {
 
 // ClustersOf returns the clusters that an authority signs for.
 func ClustersOf(ctx context.Context, q state.Querier, authority string) ([]string, error) {
-	if in, err := inForce(ctx, q); !in {
-		return nil, err
-	}
 	return state.Collect(ctx, q, state.Text, `SELECT cluster FROM cluster_signers WHERE authority = ? ORDER BY cluster`, authority)
 }
 
@@ -75,8 +69,8 @@ func Roots(ctx context.Context, q state.Querier, cluster string) ([][]byte, erro
 }
 
 func hasRevokedRoot(ctx context.Context, q state.Querier, name string) (bool, error) {
-	if in, err := state.InForce(ctx, q, SchemaChains); !in || name == "" {
-		return false, err
+	if name == "" {
+		return false, nil
 	}
 	ca, err := authority.InState(ctx, q, name)
 	return err == nil && pinnedRoot(ca).State == authority.Revoked, err

@@ -35,10 +35,6 @@ var errPanicked = errors.New("the call panicked")
 
 // Dispatch handles the orders and revocations that are due, and returns when none is left. A slow authority delays no other.
 func (s *Service) Dispatch(ctx context.Context) error {
-	if !s.Store.InForce(Schema) {
-		return nil
-	}
-
 	type result struct {
 		authority string
 		err       error

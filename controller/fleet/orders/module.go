@@ -6,25 +6,10 @@
 package orders
 
 import (
-	"context"
-
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// Schema is the migration that creates the tables.
-const Schema = authority.SchemaSigners
-
-// SchemaWithdrawals lets the leader withdraw an order.
-const SchemaWithdrawals = 10090
-
-// SchemaChains lets the CAs of a chain decide whether a certificate is usable, and lets a renewed intermediate replace one.
-const SchemaChains = 10100
-
-// SchemaRequests gives signers a subject and added names, and lets a change of the requests replace the open orders.
-const SchemaRequests = 10130
 
 const requestColumns = `
 ALTER TABLE signers ADD COLUMN subject TEXT NOT NULL DEFAULT '';
@@ -108,16 +93,10 @@ var (
 // Module returns the tables and the commands of this package.
 func Module() state.Module {
 	return state.Module{
-		Name:   "orders",
-		Redate: []string{state.Redate("signer_orders", "create_ms", "due_ms")},
-		Migrations: []state.Migration{
-			{Number: Schema, SQL: schema, Opens: "certificates of CQL ports from another CA (csm ca set-signer)"},
-			{Number: SchemaWithdrawals, Opens: "withdrawal of orders that a node is no longer entitled to"},
-			{Number: SchemaChains, Opens: "renewed intermediates of another CA, and new orders once one of its CAs is revoked"},
-		},
-		Alterations: []state.Alteration{
-			{Number: SchemaRequests, SQL: requestColumns, Opens: "subjects and added names of signers (csm ca set-signer --subject, --allow-name)"},
-		},
+		Name:        "orders",
+		Redate:      []string{state.Redate("signer_orders", "create_ms", "due_ms")},
+		Migrations:  []state.Migration{{Number: 10010, SQL: schema}, {Number: 10090}, {Number: 10100}},
+		Alterations: []state.Alteration{{Number: 10130, SQL: requestColumns}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applySetSigner)
 			state.Handle(r, applySetCluster)
@@ -136,15 +115,8 @@ func Module() state.Module {
 // Forget deletes the choice of a cluster that is deleted. Its orders stay until they have expired, because a revocation may
 // still have to be forwarded.
 func Forget(a *state.Apply, cluster string) error {
-	if in, err := inForce(a.Context(), a.Querier()); !in {
-		return err
-	}
 	if _, err := a.Exec(`DELETE FROM cluster_signers WHERE cluster = ?`, cluster); err != nil {
 		return err
 	}
 	return pruneDeleted(a, resource.Parent(cluster), cluster)
-}
-
-func inForce(ctx context.Context, q state.Querier) (bool, error) {
-	return state.InForce(ctx, q, Schema)
 }

@@ -135,11 +135,7 @@ func readStore(ctx context.Context, q state.Querier, choice Choice, node, store 
 	v.choice, v.isSeparate = choice, hasPeerCA || store == "client"
 	v.takesSubject = facts.OtherCa != nil
 	if len(facts.OtherCa.GetRootSha256()) > 0 { // a restore may have lost its order, and CSM must not take that CA's place
-		knowsRoots, err := state.InForce(ctx, q, SchemaRequests)
-		if err != nil {
-			return v, err
-		}
-		v.hasOwnLeaf = v.hasOwnLeaf && !knowsRoots
+		v.hasOwnLeaf = false
 	}
 
 	if v.orders, err = selectOrders(ctx, q, `o.node = ? AND o.store = ?`, node, store); err != nil || choice.Authority == "" {

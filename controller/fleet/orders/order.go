@@ -130,9 +130,6 @@ func Unforwarded(ctx context.Context, q state.Querier, now time.Time) ([]Order, 
 
 // IsOrdered reports whether a leaf, given by its SHA-256, is the unrevoked answer to the newest order of a node of the cluster.
 func IsOrdered(ctx context.Context, q state.Querier, cluster string, leaf []byte) (bool, error) {
-	if in, err := inForce(ctx, q); !in {
-		return false, err
-	}
 	found, err := selectOrders(ctx, q, `o.cluster = ? AND o.leaf_sha256 = ? AND c.state = 'active' AND `+isEnrolled+`
 		AND o.placed = (SELECT max(placed) FROM signer_orders WHERE node = o.node AND store = o.store)`, cluster, leaf)
 	return len(found) > 0, err
@@ -141,9 +138,6 @@ func IsOrdered(ctx context.Context, q state.Querier, cluster string, leaf []byte
 // AwaitedBy returns the ID of the authority that a store, given by its full name, has an unanswered order with, or
 // cannot order from. It returns "" for any other store.
 func AwaitedBy(ctx context.Context, q state.Querier, store string, now time.Time) (string, error) {
-	if in, err := inForce(ctx, q); !in {
-		return "", err
-	}
 	found, err := selectOrders(ctx, q, `o.node = ? AND o.store = ? AND `+isWanted, resource.Parent(store), resource.Last(store))
 	if err != nil {
 		return "", err

@@ -84,9 +84,6 @@ func (s *Service) permitFor(ctx context.Context, authority, node string) error {
 // Review withdraws the orders that must never leave. It also notes why an order to a person is held back, because Dispatch
 // never handles those.
 func (s *Service) Review(ctx context.Context) error {
-	if !s.Store.InForce(Schema) {
-		return nil
-	}
 	all, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Order, error) {
 		return selectOrders(ctx, q, `o.state IN ('open', 'pending', 'stopped')`)
 	})
@@ -110,7 +107,7 @@ func (s *Service) review(ctx context.Context, o Order) error {
 	}
 
 	refusal := s.Permit(ctx, o)
-	if s.mayWithdraw(refusal) || heldBack(refusal).Problem != o.Problem {
+	if fault.HasReason(refusal, reasonVoid) || heldBack(refusal).Problem != o.Problem {
 		return s.holdBack(ctx, o, refusal)
 	}
 	return nil
@@ -119,18 +116,10 @@ func (s *Service) review(ctx context.Context, o Order) error {
 // withdrawIfVoid returns why it has withdrawn the order, or "".
 func (s *Service) withdrawIfVoid(ctx context.Context, o Order, actor string) (why string, _ error) {
 	refusal := s.checkEntitled(ctx, o)
-	switch {
-	case s.mayWithdraw(refusal):
+	if fault.HasReason(refusal, reasonVoid) {
 		return fault.From(refusal).Message, s.withdraw(ctx, o, refusal, actor)
-	case fault.HasReason(refusal, reasonVoid):
-		return "", nil
 	}
 	return "", refusal
-}
-
-// mayWithdraw is false until the upgrade is finalized. A void order is held back meanwhile.
-func (s *Service) mayWithdraw(refusal error) bool {
-	return fault.HasReason(refusal, reasonVoid) && s.Store.InForce(SchemaWithdrawals)
 }
 
 func (s *Service) withdraw(ctx context.Context, o Order, refusal error, actor string) error {
@@ -140,7 +129,7 @@ func (s *Service) withdraw(ctx context.Context, o Order, refusal error, actor st
 
 // holdBack records the result of Permit for an order that does not leave now.
 func (s *Service) holdBack(ctx context.Context, o Order, refusal error) error {
-	if s.mayWithdraw(refusal) {
+	if fault.HasReason(refusal, reasonVoid) {
 		return s.withdraw(ctx, o, refusal, actor)
 	}
 	return s.advance(ctx, o, heldBack(refusal))

@@ -46,17 +46,10 @@ type fixture struct {
 	joining *joining.Joining
 }
 
-// newFixture stops the upgrade before withdrawals, unless isUpgraded.
-func newFixture(t *testing.T, signerName string, isUpgraded bool) *fixture {
+func newFixture(t *testing.T, signerName string) *fixture {
 	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard), fleet.Module(),
 		joining.Module(), members.Module(), access.Module(), orders.Module()}
-	f := &fixture{t: t}
-	if isUpgraded {
-		f.log = statetest.New(t, modules...)
-	} else {
-		f.log = statetest.Released(t, modules...)
-		f.log.UpgradeTo(t, orders.SchemaWithdrawals-1)
-	}
+	f := &fixture{t: t, log: statetest.New(t, modules...)}
 
 	f.createCluster()
 	for _, name := range []string{corp, other} {
@@ -174,7 +167,7 @@ func TestARequestLeavesOnlyWhileItsAgentIsEntitledToIt(t *testing.T) {
 		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, signer.Person, true)
+			f := newFixture(t, signer.Person)
 			o := f.order()
 			c.change(f, &o)
 
@@ -191,26 +184,23 @@ func TestARequestLeavesOnlyWhileItsAgentIsEntitledToIt(t *testing.T) {
 
 func TestAReviewWithdrawsVoidOrdersAndNotesWhatHoldsAPersonsOrder(t *testing.T) {
 	for name, c := range map[string]struct {
-		signer     string
-		isUpgraded bool
-		change     func(*fixture)
-		want       orders.State
-		isNoted    bool
+		signer  string
+		change  func(*fixture)
+		want    orders.State
+		isNoted bool
 	}{
-		"a void order to a person":         {signer.Person, true, (*fixture).suspend, orders.Replaced, false},
-		"a void order to a machine":        {machine, true, (*fixture).suspend, orders.Replaced, false},
-		"a frozen order to a person":       {signer.Person, true, (*fixture).freeze, orders.Open, true},
-		"a frozen order to a machine":      {machine, true, (*fixture).freeze, orders.Open, false},
-		"a void order before the upgrade":  {machine, false, (*fixture).suspend, orders.Open, false},
-		"an order held before the upgrade": {signer.Person, false, func(f *fixture) { f.suspend(); f.review(); f.log.Upgrade(f.t) }, orders.Replaced, false},
-		"a stopped order is not opened again": {signer.Person, true, func(f *fixture) {
+		"a void order to a person":    {signer.Person, (*fixture).suspend, orders.Replaced, false},
+		"a void order to a machine":   {machine, (*fixture).suspend, orders.Replaced, false},
+		"a frozen order to a person":  {signer.Person, (*fixture).freeze, orders.Open, true},
+		"a frozen order to a machine": {machine, (*fixture).freeze, orders.Open, false},
+		"a stopped order is not opened again": {signer.Person, func(f *fixture) {
 			o := f.order()
 			f.log.Must(f.t, &clusterv1.AdvanceSignerOrder{Name: o.Name, Revision: o.Revision, State: string(orders.Stopped)})
 			f.freeze()
 		}, orders.Stopped, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, c.signer, c.isUpgraded)
+			f := newFixture(t, c.signer)
 			c.change(f)
 
 			f.review()
@@ -232,7 +222,7 @@ func TestAReviewWithdrawsVoidOrdersAndNotesWhatHoldsAPersonsOrder(t *testing.T) 
 }
 
 func TestAReviewReportsAWithdrawalThatFailed(t *testing.T) {
-	f := newFixture(t, machine, true)
+	f := newFixture(t, machine)
 	f.suspend()
 	f.log.Fail(fault.New(fault.Unavailable, "no-quorum", "there is no quorum"))
 
@@ -249,7 +239,7 @@ func TestAReviewReadsNoOrdersBeforeTheirTablesExist(t *testing.T) {
 }
 
 func TestAFreezeStopsATrialBeforeItReachesTheSigner(t *testing.T) {
-	f := newFixture(t, machine, true)
+	f := newFixture(t, machine)
 	f.freeze()
 
 	trial, err := f.Test(t.Context(), corp, prod)

@@ -43,18 +43,9 @@ func (s Settings) EncodeSubject(names certificate.Names) ([]byte, error) {
 
 // ReadSettings returns the settings of an authority's signer.
 func ReadSettings(ctx context.Context, q state.Querier, name string) (s Settings, _ error) {
-	hasRequests, err := state.InForce(ctx, q, SchemaRequests)
-	if err != nil {
-		return s, err
-	}
-	requests := `'', '', 0`
-	if hasRequests {
-		requests = `subject, added_names, requests_changed`
-	}
-
 	var added string
-	found, err := state.Found(q.QueryRowContext(ctx, `SELECT name, signer, allow_weak, dns_only, key_algorithm, revision, `+requests+`
-		FROM signers WHERE name = ?`, name).
+	found, err := state.Found(q.QueryRowContext(ctx, `SELECT name, signer, allow_weak, dns_only, key_algorithm, revision,
+		subject, added_names, requests_changed FROM signers WHERE name = ?`, name).
 		Scan(&s.Authority, &s.Signer, &s.AllowWeak, &s.DNSOnly, &s.KeyAlgorithm, &s.Revision, &s.Subject, &added, &s.requestsChanged))
 	if err == nil && !found {
 		err = fault.New(fault.NotFound, "no-signer", "%.200s has no signer", resource.Last(name)).
@@ -85,16 +76,13 @@ func applySetSigner(a *state.Apply, c *clusterv1.SetSigner) (*clusterv1.Empty, e
 		return nil, err
 	}
 
-	event := signerSet.On(c.Authority).With("signer", c.Signer).With("allowWeak", strconv.FormatBool(c.AllowWeak)).
-		With("dnsOnly", strconv.FormatBool(c.DnsOnly))
-	if a.InForce(SchemaRequests) {
-		if err := setRequests(a, c, before); err != nil {
-			return nil, err
-		}
-		event = event.With("keyAlgorithm", c.KeyAlgorithm).With("subject", c.Subject).With("allowNames", strings.Join(c.AllowNames, " "))
+	if err := setRequests(a, c, before); err != nil {
+		return nil, err
 	}
 
-	a.Record(event)
+	a.Record(signerSet.On(c.Authority).With("signer", c.Signer).With("allowWeak", strconv.FormatBool(c.AllowWeak)).
+		With("dnsOnly", strconv.FormatBool(c.DnsOnly)).
+		With("keyAlgorithm", c.KeyAlgorithm).With("subject", c.Subject).With("allowNames", strings.Join(c.AllowNames, " ")))
 	a.Touch(state.Updated, c.Authority)
 	a.Touch(state.Signalled, Signal)
 	record.SignalTarget(a, resource.Parent(c.Authority))

@@ -17,9 +17,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// schemaAcceptedPorts is the schema number from which operators can accept ports.
-const schemaAcceptedPorts = 9980
-
 const maxAcceptedPorts = 64
 
 var (

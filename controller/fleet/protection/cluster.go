@@ -149,7 +149,7 @@ func (c Cluster) strongest() (best tlschange.Settings) {
 			best = *s
 		}
 	}
-	return best.WithoutAddedOptions() // only a migration chooses them, and earlier controllers do not see them
+	return best.WithoutAddedOptions() // only a migration chooses them
 }
 
 // HasLost reports whether any node was last seen without a protection.

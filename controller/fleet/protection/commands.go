@@ -19,9 +19,8 @@ const repairValidFor = 10 * time.Minute
 // Module returns the table and the commands of this package.
 func Module() state.Module {
 	return state.Module{
-		Name: "protection",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "secured clusters that keep their protections (csm protection)"},
-			{Number: schemaAcceptedPorts, Opens: "accepted ports (csm protection accept)"}},
+		Name:       "protection",
+		Migrations: []state.Migration{{Number: 9870, SQL: schema}, {Number: 9980}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyKeep)
 			state.Handle(r, applyLower)

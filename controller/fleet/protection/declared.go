@@ -16,9 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// Schema is the schema number from which clusters keep their protections.
-const Schema = 9870
-
 const schema = `CREATE TABLE protections (cluster TEXT PRIMARY KEY, declared TEXT NOT NULL) STRICT, WITHOUT ROWID;`
 
 var (
@@ -43,7 +40,7 @@ type Declared struct {
 	// Repair and Prove are the log indexes of the newest requests.
 	Repair, Prove uint64
 	RepairUntil   int64
-	// Accepted is left out while it is empty, so that earlier controllers store the same bytes.
+	// Accepted is left out while it is empty, because all controllers must store the same bytes.
 	Accepted []AcceptedPort `json:",omitempty"`
 }
 
@@ -52,10 +49,6 @@ func (d Declared) Requires(name string) bool { return slices.Contains(d.Required
 
 // Read returns what a cluster must keep, or the zero value.
 func Read(ctx context.Context, q state.Querier, cluster string) (d Declared, err error) {
-	if in, err := state.InForce(ctx, q, Schema); !in {
-		return d, err
-	}
-
 	var data []byte
 	found, err := state.Found(q.QueryRowContext(ctx, `SELECT declared FROM protections WHERE cluster = ?`, cluster).Scan(&data))
 	if found {
@@ -133,9 +126,6 @@ func Lower(a *state.Apply, cluster string, names []string) error {
 
 // Forget deletes the row of a deleted cluster, so that a new one of that name inherits nothing.
 func Forget(a *state.Apply, cluster string) error {
-	if in, err := state.InForce(a.Context(), a.Querier(), Schema); !in {
-		return err
-	}
 	_, err := a.Exec(`DELETE FROM protections WHERE cluster = ?`, cluster)
 	return err
 }

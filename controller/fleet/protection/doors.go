@@ -29,7 +29,7 @@ type KeyExchange struct {
 	CQL       string `json:"cql,omitempty" example:"X25519MLKEM768" doc:"absent if unknown or without TLS"`
 }
 
-// door returns nil for an agent of an earlier release.
+// door returns nil if the agent has not reported that door.
 func (n Node) door(name string) *agentv1.Door {
 	for _, d := range n.Facts.GetDoors().GetDoors() {
 		if d.Name == name {

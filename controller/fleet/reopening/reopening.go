@@ -20,9 +20,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Schema is the schema number from which reopenings are recorded.
-const Schema = record.ReopeningsSchema
-
 const schema = `CREATE TABLE reopenings (
 	cluster TEXT NOT NULL,
 	resource TEXT NOT NULL,
@@ -59,7 +56,7 @@ type Reopening struct {
 func Module() state.Module {
 	return state.Module{
 		Name:       "reopening",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "security events for reopened nodes and released clusters"}},
+		Migrations: []state.Migration{{Number: 9985, SQL: schema}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyRecord)
 			state.Handle(r, applyDismiss)
@@ -209,9 +206,6 @@ func applyDismiss(a *state.Apply, c *clusterv1.DismissReopenings) (*clusterv1.Em
 
 // Forget deletes the rows of a deleted cluster, so that a new one of that name inherits nothing.
 func Forget(a *state.Apply, cluster string) error {
-	if !a.InForce(Schema) {
-		return nil
-	}
 	_, err := a.Exec(`DELETE FROM reopenings WHERE cluster = ?`, cluster)
 	return err
 }

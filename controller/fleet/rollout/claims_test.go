@@ -2,7 +2,6 @@ package rollout_test
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -79,24 +77,6 @@ func TestFrozenNodesDoNotHideTheNodesBehindThem(t *testing.T) {
 	w.nodes[1].move()
 	if got := w.phases(name)[11]; got != rollout.Told {
 		t.Errorf("the last node: got %s, want %s", got, rollout.Told)
-	}
-}
-
-// Controllers of the first release must compute the same refusal from the same entry.
-func TestARefusalGetsItsNewWordsOnlyAfterTheUpgrade(t *testing.T) {
-	t.Parallel()
-	w := newWorldOn(t, statetest.Released, "r1", "r2", "r3")
-	w.start(w.spec())
-	w.nodes[0].move()
-	w.nodes[0].store.LeafSha256 = sum("put back by hand")
-	w.nodes[0].must(w.nodes[0].connect())
-
-	_, before := w.nodes[1].claim(renew)
-	wantReason(t, before, "wave-busy")
-
-	w.log.Upgrade(t)
-	if _, after := w.nodes[1].claim(renew); fmt.Sprint(after) == fmt.Sprint(before) {
-		t.Errorf("got %q both times, want other words after the upgrade", after)
 	}
 }
 

@@ -96,12 +96,7 @@ func owner() state.Module {
 // newWorld is a ring of proved nodes, named n1, n2 and so on, in the racks that are given.
 func newWorld(t testing.TB, racks ...string) *world {
 	t.Helper()
-	return newWorldOn(t, statetest.New, racks...)
-}
-
-func newWorldOn(t testing.TB, open func(testing.TB, ...state.Module) *statetest.Log, racks ...string) *world {
-	t.Helper()
-	w := &world{t: t, log: open(t, fleet.Module(rollout.Gate{}), joining.Module(), rollout.Module(), recorder(), owner())}
+	w := &world{t: t, log: statetest.New(t, fleet.Module(rollout.Gate{}), joining.Module(), rollout.Module(), recorder(), owner())}
 	w.joining = joining.New(w.log.Store, w.log, w.log.Clock)
 	w.fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(context.Context, string) ([][]byte, error) {
 		return [][]byte{[]byte("anchor")}, nil

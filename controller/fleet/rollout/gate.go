@@ -56,10 +56,7 @@ func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
 		return false, err
 	}
 	if reasons := claimBlockers(f, m.Node); len(reasons) > 0 {
-		if a.InForce(state.AuditEvents) { // until then, refusals are replicated word for word
-			reasons = Worded(m.Cluster, reasons)
-		}
-		return false, fault.New(fault.Refused, "wave-busy", "rollout %s: %s", shortName(r.name), describeReasons(reasons)).
+		return false, fault.New(fault.Refused, "wave-busy", "rollout %s: %s", shortName(r.name), describeReasons(Worded(m.Cluster, reasons))).
 			Do("wait: `csm rollout explain %s` says what for", shortName(r.name))
 	}
 	return true, nil

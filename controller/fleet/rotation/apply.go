@@ -41,7 +41,7 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 func (m machine) planStart(a *state.Apply, w Wanted) (RotationPlan, row, error) {
 	p, r, err := newViewLoader(a.Context(), a.Querier(), a.Now, row{cluster: w.Cluster}).buildPlan(w, m.gates)
 	if err == nil && len(p.Blockers) > 0 {
-		err = View{}.refusal(a, w.Cluster, p.Blockers)
+		err = View{}.refusal(w.Cluster, p.Blockers)
 	}
 	return p, r, err
 }
@@ -352,7 +352,7 @@ func (m machine) rollback(a *state.Apply, r row, c *clusterv1.ControlRotation) e
 	if named, err := withExceptions(v, c.Exceptions); err != nil {
 		return err
 	} else if reasons := m.gates.rollbackReasons(named); len(reasons) > 0 {
-		return v.refusal(a, r.cluster, reasons)
+		return v.refusal(r.cluster, reasons)
 	}
 	if r.kind == Peer {
 		if err := s.turnPeersBack(a); err != nil {
@@ -406,7 +406,7 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireRotation) (*clus
 		return nil, err
 	}
 	if reasons := m.gates.Ask(StepRetire, named, ""); len(reasons) > 0 {
-		return nil, v.refusal(a, r.cluster, reasons)
+		return nil, v.refusal(r.cluster, reasons)
 	}
 	if err := recordExceptions(a, r, v, c.Exceptions, c.Reason); err != nil {
 		return nil, err
@@ -469,8 +469,8 @@ func withExceptions(v View, names []string) (View, error) {
 	v.Bundles = slices.Clone(v.Bundles)
 	for _, n := range names {
 		v.LinksAccepted = v.LinksAccepted || n == exceptLinks
-		found := n == exceptLinks || n == exceptSeen || n == exceptUnseen || n == ExceptClosing && v.MayChooseRestart
-		if isWaiver(n) && v.MayWaive {
+		found := n == exceptLinks || n == exceptSeen || n == exceptUnseen || n == ExceptClosing
+		if isWaiver(n) {
 			v.Waived, found = slices.Concat(v.Waived, []string{n}), true
 		}
 		for i := range members {

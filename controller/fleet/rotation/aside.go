@@ -7,7 +7,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -103,7 +102,7 @@ func (m machine) applySetAside(a *state.Apply, c *clusterv1.SetAsideMember) (*cl
 		if err := addEvent(a, r, "set aside "+c.Member+": "+c.Reason); err != nil {
 			return nil, err
 		}
-		if x.Node != "" && a.InForce(ring.SchemaLinkStages) { // an open request would keep the other members waiting
+		if x.Node != "" { // an open request would keep the other members waiting
 			if err := fleet.WithdrawLinkRequest(a, x.Node); err != nil {
 				return nil, err
 			}

@@ -102,10 +102,6 @@ func (g Gates) subsetLoader(ctx context.Context, q state.Querier, now time.Time,
 }
 
 func (g Gates) notableIndex(ctx context.Context, q state.Querier, now time.Time, r row) (x derived.Index, err error) {
-	byReload, err := newViewLoader(ctx, q, now, r).trustsByReload()
-	if err != nil {
-		return x, err
-	}
 	withdrawn, err := trust.WithdrawnAnchors(ctx, q, r.trust)
 	if err != nil {
 		return x, err
@@ -114,12 +110,8 @@ func (g Gates) notableIndex(ctx context.Context, q state.Querier, now time.Time,
 	if err != nil {
 		return x, err
 	}
-	ownSessions, err := state.InForce(ctx, q, schemaOwnSessions)
-	if err != nil {
-		return x, err
-	}
 	x = derived.Index{Name: "rotation",
-		Key: fmt.Sprint(r.name, r.phase, r.generation, byReload, ownSessions, withdrawn, bundleRoles(bundles)),
+		Key: fmt.Sprint(r.name, r.phase, r.generation, withdrawn, bundleRoles(bundles)),
 		From: map[string]string{"clusters": "name", "nodes": "name", "agents": "node", "ring_seen": "node", "stores": "node",
 			"port_proofs": "node", "moves": "node", "certificates": "node", "clients_seen": "node", "clients_looked": "node"}}
 	x.Mark = func(ctx context.Context, q state.Querier) (marks []derived.Mark, err error) {

@@ -7,12 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -77,7 +75,7 @@ func (r row) breakingVersions(b bundle.Bundle, uses bundle.Uses) (out []Bundle) 
 			continue
 		}
 
-		if uses != nil && !b.Temporary() { // before that, the rotation waits for a revocation
+		if !b.Temporary() {
 			x.remedy = renewalRemedy(resource.Last(b.Name), v, survivors)
 		}
 		if b.IsOfNode() {
@@ -155,15 +153,11 @@ func (r row) judgeBundle(b bundle.Bundle, v bundle.Version) (x Bundle, breaks bo
 // bundleCertificates returns a test for the certificates of the tenant's bundles. Each serves only its own cluster, and
 // breakingBundles reports it there. Those that a self-renewal has replaced are known by their common name, the role.
 func (s *viewLoader) bundleCertificates() (func(lookup.Living) bool, error) {
-	selfRenewal, err := state.InForce(s.ctx, s.q, access.SchemaSelfRenewal)
-	if err != nil {
-		return nil, err
-	}
 	all, err := bundle.OfTenant(s.ctx, s.q, resource.Segment(s.r.cluster, "tenants"))
-	return certificatesOf(all, selfRenewal), err
+	return certificatesOf(all), err
 }
 
-func certificatesOf(all []bundle.Bundle, selfRenewal bool) func(lookup.Living) bool {
+func certificatesOf(all []bundle.Bundle) func(lookup.Living) bool {
 	sums, roles := map[string]bool{}, bundleRoles(all)
 	for _, b := range all {
 		for _, v := range b.Versions {
@@ -176,7 +170,7 @@ func certificatesOf(all []bundle.Bundle, selfRenewal bool) func(lookup.Living) b
 			return true
 		}
 		commonName, _, _ := strings.Cut(strings.TrimPrefix(l.Subject, "CN="), ",")
-		return selfRenewal && roles[commonName]
+		return roles[commonName]
 	}
 }
 

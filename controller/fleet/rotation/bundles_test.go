@@ -44,14 +44,13 @@ func TestARenewedBundleStopsHoldingARotationOnceOnlyItsNewFileIsInUse(t *testing
 		uses   bundle.Uses
 		want   int
 	}{
-		"before the upgrade is finalized": {renewed, nil, 1},
-		"neither is seen":                 {renewed, bundle.Uses{}, 1},
-		"only the old one is seen":        {renewed, bundle.Uses{1: noon}, 1},
-		"both are in use":                 {renewed, bundle.Uses{1: noon, 2: noon.Add(6 * time.Minute)}, 1},
-		"only the new one is seen":        {renewed, bundle.Uses{2: noon}, 0},
-		"the old one has stopped":         {renewed, bundle.Uses{1: noon, 2: noon.Add(10 * time.Minute)}, 0},
-		"the new one would break too":     {early, bundle.Uses{2: noon}, 2},
-		"the new one was revoked":         {revoked, bundle.Uses{2: noon}, 1},
+		"neither is seen":             {renewed, bundle.Uses{}, 1},
+		"only the old one is seen":    {renewed, bundle.Uses{1: noon}, 1},
+		"both are in use":             {renewed, bundle.Uses{1: noon, 2: noon.Add(6 * time.Minute)}, 1},
+		"only the new one is seen":    {renewed, bundle.Uses{2: noon}, 0},
+		"the old one has stopped":     {renewed, bundle.Uses{1: noon, 2: noon.Add(10 * time.Minute)}, 0},
+		"the new one would break too": {early, bundle.Uses{2: noon}, 2},
+		"the new one was revoked":     {revoked, bundle.Uses{2: noon}, 1},
 	} {
 		r := row{kind: Root, phase: phases.Reissue, before: "old", after: "new", sumsAfter: [][]byte{{2}}}
 		if got := r.breakingVersions(bundle.Bundle{Versions: []bundle.Version{old, tt.second}}, tt.uses); len(got) != tt.want {

@@ -29,7 +29,7 @@ type probe struct {
 type question func(*state.Apply) (any, error)
 
 // newProbe returns a ring of three whose rotation has just started.
-func newProbe(t *testing.T, open func(testing.TB, ...state.Module) *statetest.Log) *probe {
+func newProbe(t *testing.T) *probe {
 	p := &probe{}
 	module := state.Module{Name: "probe", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, _ *clusterv1.TermStart) (*clusterv1.Empty, error) {
@@ -38,7 +38,9 @@ func newProbe(t *testing.T, open func(testing.TB, ...state.Module) *statetest.Lo
 		})
 	}}
 
-	p.world = emptyWorld(t, func(t testing.TB, all ...state.Module) *statetest.Log { return open(t, append(all, module)...) },
+	p.world = emptyWorld(t, func(t testing.TB, all ...state.Module) *statetest.Log {
+		return statetest.New(t, append(all, module)...)
+	},
 		"", rotation.Rollouts{}, algorithm.P384)
 	p.cql = true
 	p.grow(3)
@@ -114,7 +116,7 @@ var seenClients = viewed(func(v rotation.View) any { return len(v.Seen) })
 
 func TestAClaimMeetsTheGatesOnlyIfItCouldSplitTheRing(t *testing.T) {
 	t.Parallel()
-	p := newProbe(t, statetest.New)
+	p := newProbe(t)
 
 	p.expect("a renewal without a rotation", p.claims(renew, "node"), granted, hasEnded)
 	p.expect("a take-over without one", p.claims(takeOverMove, "node"), "rotation-phase", hasEnded)
@@ -144,7 +146,7 @@ func TestAClaimMeetsTheGatesOnlyIfItCouldSplitTheRing(t *testing.T) {
 
 func TestOnlyNewTrustInAPeerCAAdoptsTheLeafOnDisk(t *testing.T) {
 	t.Parallel()
-	p := newProbe(t, statetest.New)
+	p := newProbe(t)
 	adopts := func(kind agentv1.MoveKind, store string) question {
 		return func(a *state.Apply) (any, error) {
 			if _, err := p.claims(kind, store)(a); err != nil && !fault.Is(err, fault.Refused) {
@@ -165,7 +167,7 @@ func TestOnlyNewTrustInAPeerCAAdoptsTheLeafOnDisk(t *testing.T) {
 }
 
 func TestANewLeafWaitsForEveryNodeAndItsClients(t *testing.T) {
-	p := newProbe(t, statetest.New)
+	p := newProbe(t)
 	reissuing, leaf := rotationIs(rotation.Root, phases.Reissue), p.claims(takeOverMove, "node")
 	const withCanary = "UPDATE rotations SET canary = cluster || '/nodes/n2'"
 	trustNewCA := func(m *member) {
@@ -204,7 +206,7 @@ func TestANewLeafWaitsForEveryNodeAndItsClients(t *testing.T) {
 
 func TestAPortProvesItsTrustOnlyInANewRootThatItHas(t *testing.T) {
 	t.Parallel()
-	p := newProbe(t, statetest.New)
+	p := newProbe(t)
 	proves := func(store string) question {
 		return func(a *state.Apply) (any, error) {
 			authorities, err := rotation.GuardWithout("").TrustToProve(a, p.nodes[2].name, store)
@@ -224,7 +226,7 @@ func TestAPortProvesItsTrustOnlyInANewRootThatItHas(t *testing.T) {
 
 func TestARotationOwnsTheAnchorsAndNotesWhoReturns(t *testing.T) {
 	t.Parallel()
-	p := newProbe(t, statetest.New)
+	p := newProbe(t)
 	raises := func(store string) question {
 		return func(a *state.Apply) (any, error) {
 			return granted, rotation.GuardWithout("").MayRaise(a, cluster, store)
@@ -252,7 +254,7 @@ func TestARotationOwnsTheAnchorsAndNotesWhoReturns(t *testing.T) {
 
 func TestOnlyAnEmergencyClosesLinksUnderAStream(t *testing.T) {
 	t.Parallel()
-	p := newProbe(t, statetest.New)
+	p := newProbe(t)
 	p.reportLinks(&agentv1.LinkFacts{Old: 4}, p.nodes...)
 	members := []rotation.Member{{Node: p.nodes[0].name}}
 	isUrgent := func(isEmergency bool, waived ...string) question {
@@ -289,24 +291,11 @@ var rackWidth = viewed(func(v rotation.View) any { return v.RackWidth })
 
 func TestARackRedialsTogetherOnlyIfItHoldsOneReplica(t *testing.T) {
 	rotation.MoveOneIn(t, 1)
-	p := newProbe(t, statetest.New)
+	p := newProbe(t)
 	p.expect("unknown keyspaces", rackWidth, 1, rotationIs(rotation.Root, phases.Reissued))
 
 	p.keyspaces = shopWith(3)
 	p.gossip()
 	p.expect("one replica in each rack", viewed(func(v rotation.View) any { return v.RackWidth > 1 }), true,
 		rotationIs(rotation.Root, phases.Reissued))
-}
-
-func TestNewRulesOfARotationWaitForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	p := newProbe(t, statetest.Released)
-	for _, m := range p.nodes {
-		m.sees(nil)
-	}
-
-	p.expect("links close in no stages", rackWidth, 0, rotationIs(rotation.Root, phases.Reissued))
-	p.expect("the controllers count as a client", seenClients, 1)
-	p.expect("a first store meets the gates", p.claims(first, "node"), "gate-trust-proved", rotationIs(rotation.Takeover, phases.Reissued),
-		fromThirdCA)
 }

@@ -1,7 +1,6 @@
 package rotation
 
 import (
-	"context"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -10,35 +9,17 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // ExceptClosing names the exception by which an operator chooses a rolling restart. CSM then closes no internode
 // connection, and the gate links waits until the restarts have ended them.
 const ExceptClosing = "closing"
 
-// From schemaRestartChoice on, a rotation accepts ExceptClosing. It changes no table.
-const schemaRestartChoice = 9861
-
 // timePerPair is about how long an agent takes to close the connections with one peer and see them return.
 const timePerPair = 1500 * time.Millisecond
 
 // timePerStage is about how long a request and its answer take. timePerRack is Cassandra's default request timeout, and the drain.
 const timePerStage, timePerRack = 3 * time.Second, 6 * time.Second
-
-// checkRestartChoice names the cause where Apply, like older controllers, would take ExceptClosing for an unknown client.
-func (r *Rotations) checkRestartChoice(ctx context.Context, except []string) error {
-	if !slices.Contains(except, ExceptClosing) {
-		return nil
-	}
-
-	return r.read.View(ctx, func(ctx context.Context, q state.Querier) error {
-		if upgraded, err := state.InForce(ctx, q, schemaRestartChoice); err != nil || upgraded {
-			return err
-		}
-		return state.NotUpgraded("a rotation can leave old connections to a rolling restart once the upgrade is finalized")
-	})
-}
 
 // planClosing adds to the plan what happens to the old internode connections.
 func (s *viewLoader) planClosing(p *RotationPlan) error {
@@ -54,10 +35,6 @@ func (s *viewLoader) planClosing(p *RotationPlan) error {
 	if err != nil {
 		return fmt.Errorf("read the connections of %s: %w", s.r.cluster, err)
 	}
-	upgraded, err := state.InForce(s.ctx, s.q, schemaRestartChoice)
-	if err != nil {
-		return fmt.Errorf("read the schema: %w", err)
-	}
 
 	v := View{Emergency: s.r.emergency, Relaxed: s.r.relaxed}
 	if v.Members, _, err = s.loadMembers(); err != nil {
@@ -67,10 +44,7 @@ func (s *viewLoader) planClosing(p *RotationPlan) error {
 		return err
 	}
 
-	choice := "to end the old connections by your own rolling restart instead, add `--except " + ExceptClosing + "` to the start command"
-	if !upgraded {
-		choice += ", after `csm system finalize-upgrade`"
-	}
+	const choice = "to end the old connections by your own rolling restart instead, add `--except " + ExceptClosing + "` to the start command"
 
 	var again string
 	if v.Emergency {
@@ -156,9 +130,6 @@ func (v View) sweepNote(links map[string]ring.NodeLinks) string {
 	took := v.pairwiseTime(pairwise, links)
 
 	switch {
-	case !v.SweepsLast:
-		return "an intruder can connect again until the retire. Afterwards run `csm node cycle-links NODE` for each node, " +
-			"or run `csm system finalize-upgrade --reason ...` first, so that CSM does it"
 	case len(pairwise) == len(v.Members):
 		return all + ", one pair of nodes at a time: about " + roughly(took) + ". A query can lose the messages of one replica"
 	case v.sweepsAtOnce():

@@ -7,10 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
 func (w *world) reportLinks(f *agentv1.LinkFacts, members ...*member) {
@@ -83,22 +80,6 @@ func TestAnOperatorCanChooseARollingRestart(t *testing.T) {
 			t.Errorf("except %v: the gate links is closed although no old connection is left", except)
 		}
 	}
-}
-
-func TestARollingRestartIsRefusedAsOlderControllersRefuseIt(t *testing.T) {
-	t.Parallel()
-	w := emptyWorld(t, statetest.Released, "", rotation.Rollouts{}, algorithm.P384)
-	w.grow(2)
-	r := w.start(young)
-
-	_, err := w.rotations.Control(ctx, r.Name, "resume", "a test", ann, rotation.ExceptClosing)
-	wantReason(t, err, "not-upgraded")
-	wantReason(t, w.raw(&clusterv1.ControlRotation{Name: r.Name, Verb: "resume", Reason: "raw",
-		Exceptions: []string{rotation.ExceptClosing}}), "no-client")
-
-	w.log.Upgrade(t)
-	_, err = w.rotations.Control(ctx, r.Name, "resume", "a test", ann, rotation.ExceptClosing)
-	w.must(err)
 }
 
 func TestARoutineRotationLeavesMostConnectionsOpen(t *testing.T) {

@@ -38,9 +38,9 @@ func bytesPerMove(t *testing.T, size int) map[phases.Phase]uint64 {
 	return medians
 }
 
-func TestTheWavesOfALargeRingAreWiderAfterTheUpgrade(t *testing.T) {
+func TestTheWavesOfALargeRingAreWider(t *testing.T) {
 	rotation.MoveOneIn(t, 1)
-	w := emptyWorld(statetest.Measured{TB: t}, statetest.Released, "", rotation.Rollouts{}, algorithm.P384)
+	w := emptyWorld(statetest.Measured{TB: t}, statetest.New, "", rotation.Rollouts{}, algorithm.P384)
 	w.racks, w.keyspaces = 3, shopWith(3)
 	w.grow(18)
 	r := w.start(young)
@@ -59,10 +59,8 @@ func TestTheWavesOfALargeRingAreWiderAfterTheUpgrade(t *testing.T) {
 		}
 		return 0
 	}
-	before := widthIn(phases.Distribute)
-	w.log.Upgrade(t)
-	if after := widthIn(phases.Reissue); before != 16 || after != 18 {
-		t.Errorf("%d nodes at once before the upgrade and %d after it, want 16 and 18", before, after)
+	if got := widthIn(phases.Reissue); got != 18 {
+		t.Errorf("got %d nodes at once, want 18", got)
 	}
 }
 

@@ -23,11 +23,7 @@ const (
 	relaxVersions = "one-version"        // all members run one release line of Cassandra
 )
 
-var (
-	// relaxableAtFirst applies until schemaWaivers is in force.
-	relaxableAtFirst = []string{relaxWidth, relaxCanary, relaxSeen, relaxByHand}
-	relaxable        = slices.Concat(relaxableAtFirst, []string{relaxStreams, relaxVersions})
-)
+var relaxable = []string{relaxWidth, relaxCanary, relaxSeen, relaxByHand, relaxStreams, relaxVersions}
 
 // Wanted is a request for a rotation.
 type Wanted struct {
@@ -54,14 +50,9 @@ func (w Wanted) check() error {
 }
 
 // relaxedCodes returns the codes of the relaxed gates, in order.
-func (w Wanted) relaxedCodes(hasWaivers bool) ([]string, error) {
+func (w Wanted) relaxedCodes() ([]string, error) {
 	if w.isAutomatic {
 		return []string{relaxByHand}, nil
-	}
-
-	offered := relaxableAtFirst
-	if hasWaivers {
-		offered = relaxable
 	}
 
 	if !w.Emergency {
@@ -72,12 +63,12 @@ func (w Wanted) relaxedCodes(hasWaivers bool) ([]string, error) {
 		return nil, nil
 	}
 	for _, k := range w.Keep {
-		if !slices.Contains(offered, k) {
+		if !slices.Contains(relaxable, k) {
 			return nil, fault.New(fault.Invalid, "bad-keep", "an emergency does not give up %.40q", k).
-				Do("use one of %v; all else is kept always", offered)
+				Do("use one of %v; all else is kept always", relaxable)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(offered), func(x string) bool {
+	return slices.DeleteFunc(slices.Clone(relaxable), func(x string) bool {
 		concernsClients := x == relaxCanary || x == relaxSeen
 		return slices.Contains(w.Keep, x) || w.Peers && concernsClients
 	}), nil

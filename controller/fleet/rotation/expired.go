@@ -3,7 +3,6 @@ package rotation
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -12,8 +11,8 @@ import (
 // oldRootExpired reports whether all roots of the old authority have expired, and no node has another CA's certificate. No node
 // can then open a connection to another. There is nothing to protect by distributing trust first, and no handshake to prove it with.
 func (s *viewLoader) oldRootExpired() (expired bool, err error) {
-	if on, err := state.InForce(s.ctx, s.q, move.SchemaExpiredRings); err != nil || !on || s.r.before == s.r.after {
-		return false, err
+	if s.r.before == s.r.after {
+		return false, nil
 	}
 	err = s.q.QueryRowContext(s.ctx, `SELECT CASE WHEN (SELECT max(not_after) FROM issuers WHERE authority = ? AND kind = 'root') < ?
 		THEN NOT EXISTS (SELECT 1 FROM stores WHERE name BETWEEN ? AND ? AND state = ?) ELSE 0 END`,

@@ -34,7 +34,7 @@ func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err erro
 		return false, nil
 	case r.kind == Rekey: // every member trusts the root of both issuers
 		return false, nil
-	case r.allowsFirstStore(mv) && a.InForce(state.Release12):
+	case r.allowsFirstStore(mv):
 		return false, nil
 	}
 
@@ -76,7 +76,7 @@ func (g MoveGuard) checkAgainstAll(a *state.Apply, r row, mv move.Moving) error 
 	if !ok {
 		return nil
 	}
-	return g.checkClaim(r, v, x, mv, func(reasons []Reason) error { return v.refusal(a, r.cluster, reasons) })
+	return g.checkClaim(r, v, x, mv, func(reasons []Reason) error { return v.refusal(r.cluster, reasons) })
 }
 
 // claimedStore returns the store that a claim is for. The caller must have read the view.

@@ -48,12 +48,8 @@ func (m *Member) setOldLinks(all map[string]ring.NodeLinks, now time.Time) {
 	}
 }
 
-// addStages adds what the stages need. Until the upgrade is finalized, all members close their connections peer by peer.
+// addStages adds what the stages need.
 func (s *viewLoader) addStages(v *View) error {
-	if inForce, err := state.InForce(s.ctx, s.q, ring.SchemaLinkStages); !inForce {
-		return err
-	}
-
 	links, err := s.loadLinks()
 	if err != nil {
 		return fmt.Errorf("read the connections of %s: %w", s.r.cluster, err)

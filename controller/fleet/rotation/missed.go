@@ -11,18 +11,11 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// From schemaCatchUp on, a rotation updates members that missed an earlier one, and a rekey waits for its trust waves.
-// It changes no table.
-const schemaCatchUp = 572
-
 // earlierRotations selects the rotation_asides of a ring's earlier rotations. Its arguments are cluster, name and start time.
 const earlierRotations = `rotation IN (SELECT name FROM rotations WHERE cluster = ? AND name <> ? AND ended_ms BETWEEN 1 AND ?)`
 
 // missedEarlier returns the members that were still set aside when an earlier rotation ended.
 func (r row) missedEarlier(ctx context.Context, q state.Querier) ([]Aside, error) {
-	if on, err := state.InForce(ctx, q, schemaCatchUp); err != nil || !on {
-		return nil, err
-	}
 	return asidesWhere(ctx, q, earlierRotations, r.cluster, r.name, r.created.UnixMilli())
 }
 
@@ -40,9 +33,6 @@ func (r row) effectiveAsides(ctx context.Context, q state.Querier) ([]Aside, err
 
 // forgetMissed removes a member that has caught up from the earlier rotations.
 func (r row) forgetMissed(a *state.Apply, hostID string) error {
-	if !a.InForce(schemaCatchUp) {
-		return nil
-	}
 	_, err := a.Exec(`DELETE FROM rotation_asides WHERE host_id = ? AND `+earlierRotations, hostID, r.cluster, r.name,
 		r.created.UnixMilli())
 	return err

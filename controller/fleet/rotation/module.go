@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -71,7 +69,7 @@ type machine struct {
 	waves Waves
 }
 
-// Module returns the tables and commands of this package (schema numbers 570 to 579, 800, 1351, 9861 and 10080).
+// Module returns the tables and commands of this package.
 func Module(w Waves) state.Module { return machine{All(), w}.module() }
 
 // Guard returns the checks that fleet runs on each move: fleet.Module(rotation.Guard()).
@@ -85,16 +83,8 @@ func (m machine) module() state.Module {
 			state.Redate("rotations", "phase_ms"),
 		},
 		Migrations: []state.Migration{{Number: 570, SQL: schema}},
-		Alterations: []state.Alteration{
-			{Number: schemaRackWide, Opens: "rotations that change several nodes of a rack at once"},
-			{Number: schemaCatchUp, Opens: "rotations that renew a node which missed an earlier one"},
-			{Number: schemaTrustByReload, Opens: "take-overs of rings whose internode port asks for no certificate"},
-			{Number: ring.SchemaWideRings, Opens: "wider waves in rotations of rings with more than 512 nodes"},
-			{Number: schemaOwnSessions, Opens: "rotations that do not wait for the controllers' own CQL sessions"},
-			{Number: schemaRestartChoice, Opens: "rotations that leave old connections to a rolling restart"},
-			{Number: bundle.SchemaReplaced, Opens: "rotations that go on once an application uses its renewed bundle"},
-			{Number: schemaWaivers, Opens: "emergency rotations that wait neither for streams nor for an upgrade of Cassandra"},
-		},
+		Alterations: []state.Alteration{{Number: 571}, {Number: 572}, {Number: 800}, {Number: 1351},
+			{Number: 9721}, {Number: 9861}, {Number: 10005}, {Number: 10080}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, m.applyStart)
 			state.Handle(r, m.applyAdvance)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -92,19 +91,11 @@ func (s *viewLoader) stillAsideNotes(v View) (out []string, err error) {
 	if err != nil || i < 0 {
 		return nil, err
 	}
-	renews, err := state.InForce(s.ctx, s.q, schemaCatchUp)
-	if err != nil {
-		return nil, err
-	}
-	advice := "let its agent install a new one before its Cassandra starts"
-	if !renews {
-		advice = "bring it back before this rotation starts, or run `csm system finalize-upgrade` first"
-	}
 	asides, err := ended[i].effectiveAsides(s.ctx, s.q)
 	for _, m := range v.Members {
 		if slices.ContainsFunc(asides, func(x Aside) bool { return x.HostID == m.HostID }) {
-			out = append(out, fmt.Sprintf("%s was set aside in %s and has not caught up, so its peers may refuse its certificate: %s",
-				m.Name, shortName(ended[i].name), advice))
+			out = append(out, fmt.Sprintf("%s was set aside in %s and has not caught up, so its peers may refuse its certificate: "+
+				"let its agent install a new one before its Cassandra starts", m.Name, shortName(ended[i].name)))
 		}
 	}
 	return out, err

@@ -11,17 +11,13 @@ import (
 // membersOutsideGossip returns enrolled nodes that gossip does not list but that need the ring's trust. Their Cassandra has never
 // started, or serves clients without owning a token.
 func (s *viewLoader) membersOutsideGossip(members []Member, coordinators []ring.Member, asides []Aside, stores map[string][]Store,
-	links map[string]ring.NodeLinks) (out []Member, err error) {
-	minds, err := ring.LeaversInForce(s.ctx, s.q)
-	if err != nil {
-		return nil, err
-	}
+	links map[string]ring.NodeLinks) (out []Member) {
 	listed := make(map[string]bool, len(members))
 	for _, m := range members {
 		listed[m.Node] = true
 	}
 	for _, n := range s.standings {
-		if n.Incarnation == 0 || minds && n.Agent == record.Revoked || listed[n.Node] {
+		if n.Incarnation == 0 || n.Agent == record.Revoked || listed[n.Node] {
 			continue
 		}
 		x := Member{Name: shortName(n.Node), Node: n.Node, HostID: n.Node, Incarnation: n.Incarnation, Stores: stores[n.Node]}
@@ -44,5 +40,5 @@ func (s *viewLoader) membersOutsideGossip(members []Member, coordinators []ring.
 		}
 		out = append(out, x)
 	}
-	return out, nil
+	return out
 }

@@ -5,17 +5,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
-
-// takesAnyTLS reports whether this is a take-over that allows for members without TLS, and for CQL ports that no node trusts.
-func (s *viewLoader) takesAnyTLS() (bool, error) {
-	if s.r.kind != Takeover {
-		return false, nil
-	}
-	return state.InForce(s.ctx, s.q, state.Release12)
-}
 
 // isPlaintext reports whether a node is known to use TLS on neither port.
 func isPlaintext(n *move.Standing) bool {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
@@ -14,10 +13,9 @@ import (
 
 // withTLSForClients is an onboarded ring with plaintext links. Its first members serve another CA's leaf to clients, and its last
 // one has no TLS.
-func withTLSForClients(t *testing.T, schema, members int, clientAuth string) (w *world, plain *member) {
+func withTLSForClients(t *testing.T, members int, clientAuth string) (w *world, plain *member) {
 	t.Helper()
-	w = emptyWorld(t, statetest.Released, "", rotation.Rollouts{}, algorithm.P384)
-	w.log.UpgradeTo(t, schema)
+	w = emptyWorld(t, statetest.New, "", rotation.Rollouts{}, algorithm.P384)
 	noLinks := &agentv1.TLSSection{Mode: "none", ClientAuth: "false"}
 
 	for i := range members {
@@ -48,20 +46,18 @@ func (w *world) startWithoutCanary() rotation.Rotation {
 	return r
 }
 
-func TestATakeoverPassesOverANodeWithoutTLSOnceTheUpgradeIsFinalized(t *testing.T) {
+func TestATakeoverPassesOverANodeWithoutTLS(t *testing.T) {
 	t.Parallel()
-	for schema, want := range map[int]phases.Phase{state.Release12 - 1: phases.Distribute, state.Release12: phases.Reissued} {
-		w, _ := withTLSForClients(t, schema, 2, "false")
-		r := w.startWithoutCanary()
-		w.run(20)
+	w, _ := withTLSForClients(t, 2, "false")
+	r := w.startWithoutCanary()
+	w.run(20)
 
-		phaseIs(t, w.get(r.Name), want)
-	}
+	phaseIs(t, w.get(r.Name), phases.Reissued)
 }
 
 func TestACQLPortGetsBackALeafThatNoNodeTrusts(t *testing.T) {
 	t.Parallel()
-	w, _ := withTLSForClients(t, state.Release12, 2, "false")
+	w, _ := withTLSForClients(t, 2, "false")
 	r := w.startWithoutCanary()
 	w.until(r.Name, phases.Reissued)
 	for _, m := range w.nodes {
@@ -75,7 +71,7 @@ func TestACQLPortGetsBackALeafThatNoNodeTrusts(t *testing.T) {
 
 func TestANodeGetsItsFirstStoreBeforeTheTakeoverIsRetired(t *testing.T) {
 	t.Parallel()
-	w, plain := withTLSForClients(t, state.Release12, 2, "false")
+	w, plain := withTLSForClients(t, 2, "false")
 	w.until(w.startWithoutCanary().Name, phases.Reissued)
 	plain.store = &agentv1.StoreFacts{Store: "node", State: agentv1.InstallState_INSTALL_STATE_ABSENT,
 		Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: plain.instance.ListenAddress, Port: 7000}}}
@@ -89,7 +85,7 @@ func TestANodeGetsItsFirstStoreBeforeTheTakeoverIsRetired(t *testing.T) {
 func TestTheOnlyNodeWithTLSMustNotAskForCertificates(t *testing.T) {
 	t.Parallel()
 	for clientAuth, want := range map[string]bool{"true": true, "false": false} {
-		w, _ := withTLSForClients(t, state.Release12, 1, clientAuth)
+		w, _ := withTLSForClients(t, 1, clientAuth)
 		plan, err := w.rotations.Plan(ctx, w.wanted(old))
 		w.must(err)
 

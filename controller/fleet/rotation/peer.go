@@ -242,8 +242,8 @@ func withdrawPeers(a *state.Apply, r row, sums [][]byte) error {
 // owedPeerMove returns the next move of a store that missed the replacement of its peer CA.
 func (s *viewLoader) owedPeerMove(p move.Proven) (agentv1.MoveKind, error) {
 	const none = agentv1.MoveKind_MOVE_KIND_UNSPECIFIED
-	if on, err := state.InForce(s.ctx, s.q, authority.SchemaStandbyPeers); err != nil || !on || peers.SignerOf(p.Node, p.Store) == "" {
-		return none, err
+	if peers.SignerOf(p.Node, p.Store) == "" {
+		return none, nil
 	}
 
 	slot, err := s.peerSlot(s.r.before)

@@ -1,7 +1,6 @@
 package rotation
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -14,7 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -62,7 +60,7 @@ type PlanMember struct {
 	State       string `json:"state"`
 	// Unprovable lists the ports that cannot be proved, with the reason.
 	Unprovable []string `json:"unprovable,omitempty"`
-	// InternodeProof is not part of the hash, which earlier releases compute without it.
+	// InternodeProof is not part of the hash.
 	InternodeProof string `json:"internodeProof,omitempty" doc:"what verifies the trust of its internode port: handshake, reload or none; plaintext if a take-over passes over a node without TLS"`
 }
 
@@ -107,11 +105,7 @@ func (s *viewLoader) loadClusterFacts() (c clusterFacts, err error) {
 
 // buildPlan computes the plan from the state. draft is the row that starting it would insert.
 func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row, err error) {
-	hasWaivers, err := state.InForce(s.ctx, s.q, schemaWaivers)
-	if err != nil {
-		return p, draft, err
-	}
-	relaxed, err := w.relaxedCodes(hasWaivers)
+	relaxed, err := w.relaxedCodes()
 	if err != nil {
 		return p, draft, err
 	}
@@ -120,9 +114,6 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 		return p, draft, err
 	}
 	if w.Peers {
-		if on, err := state.InForce(s.ctx, s.q, authority.SchemaStandbyPeers); err != nil || !on {
-			return p, draft, cmp.Or(err, error(state.NotUpgraded("a peer CA can be replaced alone once the upgrade is finalized")))
-		}
 		w.Authority = c.Authority
 	}
 	next, err := authority.InState(s.ctx, s.q, w.Authority)

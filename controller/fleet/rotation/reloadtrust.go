@@ -6,21 +6,12 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// From schemaTrustByReload on, a take-over needs no marker. It changes no table.
-const schemaTrustByReload = 800
-
 // trustsByReload reports whether a verified reload counts in place of a marker on internode ports that ask for no certificate.
 // A marker is a new certificate of the previous CA, which CSM cannot issue in a take-over. README.md has the argument.
-func (s *viewLoader) trustsByReload() (bool, error) {
-	if s.r.kind != Takeover {
-		return false, nil
-	}
-	return state.InForce(s.ctx, s.q, schemaTrustByReload)
-}
+func (s *viewLoader) trustsByReload() bool { return s.r.kind == Takeover }
 
 // reloadCaveat returns the plan's warning for a port with ByReload. The text is part of the plan's hash.
 func reloadCaveat(members int) string {
@@ -37,39 +28,21 @@ func (m Member) hasPort(match func(Port) bool) bool {
 
 // Only readers use the functions below. They affect neither Apply nor the hash of a plan.
 
-const notFinalized = "upgrade-not-finalized"
-
-// markerBlockers returns the reason why a take-over cannot leave phase distribute before schemaTrustByReload is in force.
-func markerBlockers(v View) []Reason {
-	unproved := func(m Member) bool {
-		return m.isGated() && m.hasPort(func(p Port) bool { return p.Marker && !p.Trusts })
-	}
-	i := slices.IndexFunc(v.Members, unproved)
-	if v.Kind != Takeover || v.Phase != phases.Distribute || i < 0 {
-		return nil
-	}
-	return []Reason{{Code: notFinalized, Node: v.Members[i].Name,
-		Message: "has an internode port that asks for no certificate; its take-over needs a finalized upgrade of the controllers",
-		Remedy:  "upgrade all controllers, then run `csm system finalize-upgrade --reason ...`"}}
-}
-
-// endlessTakeoverReasons explains a take-over that an earlier release started. Its waves ask for a marker even after the upgrade.
+// endlessTakeoverReasons explains a take-over whose stored waves ask for a marker, which CSM cannot issue.
 func endlessTakeoverReasons(v View) []Reason {
 	asksForMarker := v.Kind == Takeover && v.Phase == phases.Distribute && strings.HasPrefix(resource.Last(v.Rollout.Name), waveRenew)
-	if !asksForMarker && len(markerBlockers(v)) == 0 {
+	if !asksForMarker {
 		return nil
 	}
 	return []Reason{{Code: "marker-impossible", Obstacle: "marker-impossible",
 		Message: "an internode port asks for no certificate, and this take-over waits for a certificate that only the other CA can issue",
-		Remedy: "run `csm rotation rollback --reason ...`, finish the upgrade with `csm system finalize-upgrade`, " +
-			"and start the take-over again"}}
+		Remedy:  "run `csm rotation rollback --reason ...`, and start the take-over again"}}
 }
 
-// refuseEndlessTakeover refuses a take-over that markerBlockers or planSigners blocks. Apply cannot refuse it, because
-// controllers of earlier releases accept that command.
+// refuseEndlessTakeover refuses a take-over that planSigners blocks, because Apply does not check that.
 func (r *Rotations) refuseEndlessTakeover(ctx context.Context, w Wanted) error {
 	p, err := r.Plan(ctx, w)
-	if i := slices.IndexFunc(p.Blockers, func(x Reason) bool { return x.Code == notFinalized || x.Code == cqlStoreShared }); i >= 0 {
+	if i := slices.IndexFunc(p.Blockers, func(x Reason) bool { return x.Code == cqlStoreShared }); i >= 0 {
 		return explainGates(p.Blockers[i : i+1])
 	}
 	return err

@@ -1,7 +1,6 @@
 package rotation_test
 
 import (
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,11 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
 // withoutClientAuth is an onboarded ring of another CA whose internode ports ask for no certificate.
@@ -134,43 +129,4 @@ func TestOneNodeGoesFirstAndAFailureAfterItWarnsOfTheOthers(t *testing.T) {
 	}
 	w.must(w.turn(r.Name))
 	w.ends(r.Name, phases.RolledBack, theirs, young)
-}
-
-func TestATakeoverWithoutClientAuthIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
-	t.Parallel()
-	w := withoutClientAuth(emptyWorld(t, statetest.Released, "", rotation.Rollouts{}, algorithm.P384), 2)
-	plan, err := w.rotations.Plan(ctx, w.wanted(old))
-	w.must(err)
-	if !hasCode(plan.Blockers, "upgrade-not-finalized") {
-		t.Errorf("blockers: %+v", plan.Blockers)
-	}
-	_, err = w.rotations.Start(ctx, w.wanted(old), plan.Hash, 0, "a test", ann)
-	wantReason(t, err, "gate-upgrade-not-finalized")
-	w.log.Upgrade(t)
-	w.ends(w.start(old).Name, phases.Done, old, young)
-}
-
-func TestATakeoverThatAnEarlierReleaseStartedNamesItsWayOut(t *testing.T) {
-	t.Parallel()
-	w := withoutClientAuth(emptyWorld(t, statetest.Released, "", rotation.Rollouts{}, algorithm.P384), 2)
-	plan, err := w.rotations.Plan(ctx, w.wanted(old))
-	w.must(err)
-	hash, err := hex.DecodeString(plan.Hash)
-	w.must(err)
-	r, err := state.Reply[*clusterv1.StartRotationReply](ctx, w.log, state.Proposal{Actor: ann, Tenant: "default",
-		Command: &clusterv1.StartRotation{Cluster: cluster, Authority: old, PlanHash: hash, Reason: "a test"}})
-	w.must(err)
-	explained := func() {
-		t.Helper()
-		w.run(8)
-		if reasons := w.get(r.Name).Reasons; reasons[0].Obstacle != "marker-impossible" {
-			t.Fatalf("reasons: %+v", reasons)
-		}
-	}
-	explained()
-	w.log.Upgrade(t)
-	explained()
-	w.must(w.turn(r.Name))
-	w.ends(r.Name, phases.RolledBack, theirs, young)
-	w.ends(w.start(old).Name, phases.Done, old, young)
 }

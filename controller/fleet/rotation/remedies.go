@@ -16,11 +16,8 @@ var nodeWaits = []string{"enrolled", "installed", "still", "trust-proved", "leaf
 	"told", "agent", "agent-away", "member-down", "unproved", "other-unproved"}
 
 // offerWaiver adds the exception that ends a wait to its remedy.
-func (v View) offerWaiver(r *Reason, waiver string) {
+func offerWaiver(r *Reason, waiver string) {
 	r.Remedy += ". To go on regardless: `" + resumeCommand(waiver) + "`"
-	if !v.MayWaive {
-		r.Remedy += ", after `csm system finalize-upgrade`"
-	}
 }
 
 // offerToSkip adds to a remedy how an emergency goes on without a member. The member must stop first, because its peers would refuse it.
@@ -36,7 +33,7 @@ func (v View) addWaysOn(reasons []Reason, members map[string]Member) {
 
 		switch {
 		case r.Code == "settled" && m.isChangingRanges():
-			v.offerWaiver(r, rollout.WaiveStreams)
+			offerWaiver(r, rollout.WaiveStreams)
 		case !v.Emergency:
 		case r.Code == "started":
 			offerToSkip(r, r.Node)
@@ -56,7 +53,7 @@ func (v View) addWaysOn(reasons []Reason, members map[string]Member) {
 func (v View) addWayOnOfWaves(r *Reason, cause Reason) {
 	switch {
 	case cause.Waiver() != "":
-		v.offerWaiver(r, cause.Waiver())
+		offerWaiver(r, cause.Waiver())
 	case v.Emergency && cause.Node != "" && slices.Contains(nodeWaits, cause.Code):
 		offerToSkip(r, shortName(cause.Node))
 		r.Remedy += ", or `csm node remove` if it has left the ring"

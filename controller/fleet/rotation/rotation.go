@@ -71,12 +71,10 @@ type View struct {
 	Wide      int
 	// LinksAccepted is true if an operator has accepted old internode connections.
 	LinksAccepted bool
-	// ByRestart is true if an operator has chosen to end them by a rolling restart. MayChooseRestart is true once all
-	// controllers know that choice.
-	ByRestart, MayChooseRestart bool
-	// Waived holds the waivers that an operator has given. MayWaive is true once all controllers know them.
-	Waived   []string
-	MayWaive bool
+	// ByRestart is true if an operator has chosen to end them by a rolling restart.
+	ByRestart bool
+	// Waived holds the waivers that an operator has given.
+	Waived []string
 	// RackWidth is how many nodes of a rack may redial at once, and Racks counts the racks of all data centres. Both are set only
 	// where closing is planned or due.
 	RackWidth, Racks int

@@ -264,11 +264,11 @@ func TestARotationWaitsOnlyForBundlesThatItWouldBreak(t *testing.T) {
 	waits := func(exception string, isSpare bool) bool {
 		return !Bundle{Client: Client{Name: old.Role}}.withExceptions(map[string]bool{exception: true}, isSpare).Named
 	}
-	isOfBundle := func(selfRenewal bool, subject string, sum byte) bool {
-		return certificatesOf([]bundle.Bundle{lasting}, selfRenewal)(lookup.Living{Subject: subject, SHA256: []byte{sum}})
+	isOfBundle := func(subject string, sum byte) bool {
+		return certificatesOf([]bundle.Bundle{lasting})(lookup.Living{Subject: subject, SHA256: []byte{sum}})
 	}
-	advises := func(command string, p phases.Phase, b bundle.Bundle, uses bundle.Uses) bool {
-		broken := row{kind: Root, phase: p, before: "old", after: "new", sumsAfter: [][]byte{{2}}}.breakingVersions(b, uses)
+	advises := func(command string, p phases.Phase, b bundle.Bundle) bool {
+		broken := row{kind: Root, phase: p, before: "old", after: "new", sumsAfter: [][]byte{{2}}}.breakingVersions(b, bundle.Uses{})
 		return strings.Contains(bundleReasons(View{Phase: p}, broken)[0].Remedy, command)
 	}
 
@@ -282,15 +282,13 @@ func TestARotationWaitsOnlyForBundlesThatItWouldBreak(t *testing.T) {
 		"another is named":                         {waits("bundle_b", false), true},
 		"a revoked bundle is not live":             {countWorking([]bundle.Bundle{lasting, revoked}), 1},
 
-		"its certificate is no second client": {isOfBundle(false, "CN=x", 0x0a), true},
-		"nor is one that it has replaced":     {isOfBundle(true, "CN=bundle_a,O=x", 1), true},
-		"older controllers count that one":    {isOfBundle(false, "CN=bundle_a,O=x", 1), false},
-		"another application is a client":     {isOfBundle(true, "CN=shop", 1), false},
+		"its certificate is no second client": {isOfBundle("CN=x", 0x0a), true},
+		"nor is one that it has replaced":     {isOfBundle("CN=bundle_a,O=x", 1), true},
+		"another application is a client":     {isOfBundle("CN=shop", 1), false},
 
-		"temporary access cannot be renewed":       {advises("bundle renew", phases.Reissue, temporary, bundle.Uses{}), false},
-		"a renewal is enough where uses are known": {advises("bundle revoke", phases.Reissue, lasting, bundle.Uses{}), false},
-		"otherwise the wait needs a revocation":    {advises("bundle revoke", phases.Reissue, lasting, nil), true},
-		"after the reissue only a retire goes on":  {advises("rotation retire", phases.Reissued, lasting, nil), true},
+		"temporary access cannot be renewed":      {advises("bundle renew", phases.Reissue, temporary), false},
+		"a renewal is enough":                     {advises("bundle revoke", phases.Reissue, lasting), false},
+		"after the reissue only a retire goes on": {advises("rotation retire", phases.Reissued, lasting), true},
 	})
 }
 
@@ -407,4 +405,11 @@ func TestARotationWaitsOnlyForRecentClientsThatHaveNotReconnected(t *testing.T) 
 		"a list without times may":             {unseen(ring.Look{FreshUnseen: "no sockets"}, true), true},
 		"a node without CQL over TLS has none": {unseen(ring.Look{Unseen: "no login"}, false), false},
 	})
+}
+
+func TestATakeoverWhoseStoredWavesAskForAMarkerNamesItsWayOut(t *testing.T) {
+	v := View{Kind: Takeover, Phase: phases.Distribute, Rollout: Rollout{Name: "rollouts/" + waveRenew + "-1"}}
+	if got := endlessTakeoverReasons(v); len(got) != 1 || got[0].Obstacle != "marker-impossible" {
+		t.Errorf("got %+v, want marker-impossible", got)
+	}
 }

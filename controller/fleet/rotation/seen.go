@@ -12,7 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // exceptSeen is the exception for all unregistered clients that agents have reported. exceptUnseen is the exception for
@@ -25,10 +24,6 @@ const (
 // seenWindow is how recently a client must have been seen for a rotation to wait for it. `csm app clients` also shows
 // older ones.
 const seenWindow = 24 * time.Hour
-
-// From schemaOwnSessions on, a rotation does not wait for the controllers' CQL sessions. They trust the cluster's current CAs,
-// and have no reason to reconnect. It changes no table.
-const schemaOwnSessions = 9721
 
 // Seen is a TLS client that has not reconnected since its node began to serve a leaf of the new CA. An older connection
 // does not show what the client trusts.
@@ -76,15 +71,15 @@ func (s *viewLoader) seenClients(members []Member, bundles []bundle.Bundle) ([]S
 	return out, err
 }
 
-// applicationClients returns the cluster's clients without the controllers.
+// applicationClients returns the cluster's clients without the controllers. Their sessions trust the cluster's current CAs,
+// and have no reason to reconnect.
 func (s *viewLoader) applicationClients() (ring.SeenClients, error) {
 	all, err := ring.Clients(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return all, err
 	}
-	on, err := state.InForce(s.ctx, s.q, schemaOwnSessions)
-	all.Clients = slices.DeleteFunc(all.Clients, func(c ring.Client) bool { return on && c.Driver == ring.ControllerDriver })
-	return all, err
+	all.Clients = slices.DeleteFunc(all.Clients, func(c ring.Client) bool { return c.Driver == ring.ControllerDriver })
+	return all, nil
 }
 
 // cqlNodes returns the nodes that serve applications over TLS.

@@ -130,7 +130,7 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 			if err != nil {
 				return p, err
 			}
-			p.Blockers = slices.Concat(p.Blockers, markerBlockers(v), noProberBlockers(v))
+			p.Blockers = append(p.Blockers, noProberBlockers(v)...)
 		}
 		if p.Outgoing, err = s.outgoingCAs(); err != nil {
 			return p, err
@@ -180,8 +180,7 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 	if err != nil {
 		return Rotation{}, err
 	}
-	if err := cmp.Or(r.checkRestartChoice(ctx, except), r.checkWaivers(ctx, except),
-		r.refuseEndlessTakeover(ctx, w), r.refuseLostCross(ctx, w)); err != nil {
+	if err := cmp.Or(r.refuseEndlessTakeover(ctx, w), r.refuseLostCross(ctx, w)); err != nil {
 		return Rotation{}, err
 	}
 	if err := r.preparePeers(ctx, w, hex.EncodeToString(hash)); err != nil {
@@ -217,10 +216,6 @@ func (r *Rotations) propose(ctx context.Context, name, actor, reason string, c p
 
 // Control applies a verb: pause, resume or rollback. A resume stops waiting for the clients in except.
 func (r *Rotations) Control(ctx context.Context, name, verb, reason, actor string, except ...string) (Rotation, error) {
-	if err := cmp.Or(r.checkRestartChoice(ctx, except), r.checkWaivers(ctx, except)); err != nil {
-		return Rotation{}, err
-	}
-
 	if err := r.propose(ctx, name, actor, reason,
 		&clusterv1.ControlRotation{Name: name, Verb: verb, Reason: reason, Exceptions: except}); err != nil {
 		return Rotation{}, err

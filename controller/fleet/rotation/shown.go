@@ -10,11 +10,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// The gates' own sentences are those of earlier releases, which replicate refusals. This file words them for readers.
+// This file words the gates' own sentences for readers.
 
 const startPeers = "start Cassandra and its agent on the nodes where `csm node list` shows them missing"
 
@@ -251,12 +250,9 @@ func wordClients(clients []PlanClient) {
 	}
 }
 
-// refusal is explainGates in the readers' words, unless refusals are still replicated word for word.
-func (v View) refusal(a *state.Apply, cluster string, reasons []Reason) error {
-	if a.InForce(state.AuditEvents) {
-		reasons = v.worded(cluster, reasons)
-	}
-	return explainGates(reasons)
+// refusal is explainGates in the readers' words.
+func (v View) refusal(cluster string, reasons []Reason) error {
+	return explainGates(v.worded(cluster, reasons))
 }
 
 // DescribeExceptions says what an operator gives up with these exceptions, for the plan that they confirm.

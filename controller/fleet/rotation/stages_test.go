@@ -179,7 +179,6 @@ func TestAnEmergencyEndsWithoutASweepOnlyIfCSMCannotOrMayNotSweep(t *testing.T) 
 		"a member that is set aside":     {func(v *View) { v.Members[0].Aside, v.Members[0].Up = "broken", false }, Enter},
 		"--except links":                 {func(v *View) { v.LinksAccepted = true }, Enter},
 		"--except closing":               {func(v *View) { v.ByRestart = true }, Enter},
-		"before the upgrade is final":    {func(v *View) { v.SweepsLast = false }, Enter},
 	} {
 		v := afterRetire(stagedRing(1))
 		c.change(&v)

@@ -73,11 +73,6 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	}
 	if z != nil {
 		v.Frozen, v.FreezeRemedy = z.Describe(), z.Remedy()
-		if local, err := state.InForce(s.ctx, s.q, state.AuditEvents); err != nil {
-			return v, err
-		} else if !local { // refusals are still replicated word for word
-			v.FreezeRemedy = "lift the freeze: `csm cluster unfreeze`"
-		}
 	}
 
 	if s.r.kind == Takeover { // its retire withdraws no CA, so the permission to secure is enough
@@ -124,12 +119,7 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 		v.WorkingBundles = countWorking(bundles)
 	}
 	v.LinksAccepted, v.ByRestart = named[exceptLinks], named[ExceptClosing]
-	if v.MayChooseRestart, err = state.InForce(s.ctx, s.q, schemaRestartChoice); err != nil {
-		return v, err
-	}
-	if err := s.addWaivers(&v, named); err != nil {
-		return v, err
-	}
+	v.Waived = slices.DeleteFunc(slices.Clone(waivers), func(waiver string) bool { return !named[waiver] })
 	for i := range v.Members {
 		if m := &v.Members[i]; s.r.kind == Takeover && m.Node != "" && named[keepLeafException(*m)] {
 			m.Stores = markKeepOurs(m.Stores)
@@ -147,11 +137,6 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 }
 
 func (s *viewLoader) loadRollout(waves Waves) (Rollout, error) {
-	if s.r.kind == Rekey && s.r.phase == phases.Distribute { // the first release started these waves but did not wait for them
-		if on, err := state.InForce(s.ctx, s.q, schemaCatchUp); err != nil || !on {
-			return Rollout{State: rolloutDone}, err
-		}
-	}
 	switch {
 	case s.r.isIdle():
 		return Rollout{State: rolloutDone}, nil
@@ -181,10 +166,6 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	takesAnyTLS, err := s.takesAnyTLS()
-	if err != nil {
-		return nil, nil, err
-	}
 	out := slices.Grow([]Member(nil), len(ring.Members))
 	for _, m := range ring.Members {
 		x := Member{Name: m.Address, Address: m.Address, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Active: m.Active, Up: m.Up,
@@ -194,7 +175,7 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 			x.Name = shortName(m.Node)
 		}
 		if n := move.StandingOf(s.standings, m.Node); n != nil {
-			x.Unprovable, x.Plaintext = whyUnprovable(n.Internode), takesAnyTLS && isPlaintext(n)
+			x.Unprovable, x.Plaintext = whyUnprovable(n.Internode), s.r.kind == Takeover && isPlaintext(n)
 			x.Liveness = nodehealth.Node{State: n.Agent, Agent: nodehealth.Agent{Connected: n.Connected}, Running: n.Running,
 				PortsKnown: n.Internode != nil}.Liveness()
 		}
@@ -209,8 +190,8 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 	if err := s.excludeRevoked(out); err != nil {
 		return nil, nil, err
 	}
-	outside, err := s.membersOutsideGossip(out, ring.Coordinators, asides, stores, links)
-	return append(out, outside...), ring.Doubts, err
+	outside := s.membersOutsideGossip(out, ring.Coordinators, asides, stores, links)
+	return append(out, outside...), ring.Doubts, nil
 }
 
 func (s *viewLoader) loadStores() (map[string][]Store, error) {
@@ -230,14 +211,6 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 		return nil, err
 	}
 	missed, err := s.r.missedEarlier(s.ctx, s.q)
-	if err != nil {
-		return nil, err
-	}
-	byReload, err := s.trustsByReload()
-	if err != nil {
-		return nil, err
-	}
-	takesAnyTLS, err := s.takesAnyTLS()
 	if err != nil {
 		return nil, err
 	}
@@ -265,7 +238,7 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 			if x.Owed, err = s.owedMove(missed, p); err != nil {
 				return nil, err
 			}
-			x.Ports, x.Lacks = s.portTrust(p, byReload)
+			x.Ports, x.Lacks = s.portTrust(p)
 			x.Files = s.sideOfFiles(p)
 			if (s.r.phase.Ended() || !x.Behind) && slices.ContainsFunc(gone, p.Holds) { // a store that is behind gets its request from its wave
 				done, err := trust.HasShrunk(s.ctx, s.q, n.Node, st.Store, s.r.generation)
@@ -275,7 +248,7 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 				x.Stale = !done
 			}
 			if s.r.kind == Takeover {
-				needsAnchor := !takesAnyTLS || !servesOnlyClients(p)
+				needsAnchor := !servesOnlyClients(p)
 				s.setRestoreFields(&x, st, p, needsAnchor)
 				if needsAnchor {
 					proven[resource.Store(n.Node, st.Store)] = p
@@ -335,7 +308,7 @@ func (s *viewLoader) sideOfFiles(p move.Proven) phases.Side {
 
 // portTrust returns, for each port, whether a neighbour verified that it trusts the new CA. lacks is true if the truststore
 // lacks the new anchors.
-func (s *viewLoader) portTrust(p move.Proven, byReload bool) (out []Port, lacks bool) {
+func (s *viewLoader) portTrust(p move.Proven) (out []Port, lacks bool) {
 	for _, g := range p.MissingTrustProofs(s.r.after, s.r.sumsAfter) {
 		lacks = lacks || g.Code == "anchor-missing"
 	}
@@ -346,7 +319,7 @@ func (s *viewLoader) portTrust(p move.Proven, byReload bool) (out []Port, lacks 
 		case x.Asks:
 		case x.Kind == agentv1.PortKind_PORT_KIND_CQL:
 			q.Exempt = "asks clients for no certificate (require_client_auth: false): it trusts no CA, so there is nothing to prove"
-		case byReload && (!x.Marker || lacks): // Served is true only if a move with this truststore was reloaded and proved
+		case s.trustsByReload() && (!x.Marker || lacks): // Served is true only if a move with this truststore was reloaded and proved
 			q.ByReload, q.Trusts = true, x.Served && !lacks
 		default: // the node needs the trust when it connects to its peers
 			q.Marker, q.Trusts = true, x.Served && x.Marker && !lacks

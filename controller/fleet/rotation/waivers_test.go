@@ -10,10 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
 // A trouble lasts for the whole test. It changes the last member's report, or the ring that all members report.
@@ -227,32 +224,4 @@ func TestAnEmergencyClosesConnectionsPeerByPeerWithoutWaitingForStreams(t *testi
 	if !got.GetUrgent() || got.GetMethod() != agentv1.LinkMethod_LINK_METHOD_UNSPECIFIED {
 		t.Errorf("orders: got %v, want urgent ones for all peers in turn", got)
 	}
-}
-
-func TestAnEmergencyWaitsForStreamsUntilTheUpgradeIsFinalized(t *testing.T) {
-	t.Parallel()
-	beforeWaivers := func(t testing.TB, modules ...state.Module) *statetest.Log {
-		log := statetest.Released(t, modules...)
-		log.UpgradeTo(t, 10079)
-		return log
-	}
-	w := emptyWorld(t, beforeWaivers, "", rotation.Rollouts{}, algorithm.P384)
-	w.grow(3)
-	w.emergency = true
-	w.answer(rebuilds)
-	name := w.startWithoutLinks()
-
-	held := w.runWith(rebuilds, name)
-	if want := []string{"width", "canary", "seen", "by-hand"}; !slices.Equal(held.Relaxed, want) {
-		t.Errorf("relaxed: got %v, want %v", held.Relaxed, want)
-	}
-	phaseIs(t, held, phases.Distribute)
-	wantRemedy(t, held.Reasons, "csm system finalize-upgrade")
-	if _, err := w.rotations.Control(ctx, name, "resume", "a test", ann, "streams"); err == nil {
-		t.Error("an exception before the upgrade is finalized: got no error, want a refusal")
-	}
-
-	w.log.Upgrade(t)
-	w.except(name, "streams")
-	phaseIs(t, w.runWith(rebuilds, name), phases.Done)
 }

@@ -8,9 +8,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// From schemaRackWide on, several nodes of a rack may move at once if they share no replicas. It changes no table.
-const schemaRackWide = 571
-
 // paceNote returns the plan's note on how many nodes get a leaf at once.
 func (s *viewLoader) paceNote() (string, error) {
 	if why := s.picture.WhyOneByOne(move.Placed(s.standings)); why != "" {
@@ -25,7 +22,7 @@ func (s *viewLoader) paceNote() (string, error) {
 // setWidth sets the width of the waves. Nodes of a rack move together if that affects at most one replica of each range,
 // and the waves start with one node. A rollback stays at one node, because other replicas may be down.
 func (w *Wave) setWidth(a *state.Apply, nodes []move.Standing) error {
-	if w.Width > 0 || w.Undo || !a.InForce(schemaRackWide) {
+	if w.Width > 0 || w.Undo {
 		return nil
 	}
 	width, err := ring.WidthOf(a.Context(), a.Querier(), len(nodes))

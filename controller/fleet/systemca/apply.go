@@ -219,16 +219,13 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireSystemRotation) 
 		return nil, err
 	}
 	if reasons := m.gates.Ask(StepRetire, v); len(reasons) > 0 {
-		if a.InForce(state.AuditEvents) { // until then, refusals are replicated word for word
-			reasons = v.worded(reasons)
-		}
-		return nil, gateError(reasons)
+		return nil, gateError(v.worded(reasons))
 	}
 	if err := r.switchRoots(a, r.after, r.before, authority.Retired); err != nil {
 		return nil, err
 	}
 	event := "retired by hand: "
-	if a.InForce(schemaAutomatic) && a.Envelope.GetActor() == systemActor {
+	if a.Envelope.GetActor() == systemActor {
 		event = "retired: "
 	}
 	return &clusterv1.Empty{}, enterPhase(a, r, phases.Retire, event+c.Reason)

@@ -73,11 +73,9 @@ func (w *world) propose(c proto.Message) error {
 
 var controllers = []string{"csm1", "csm2", "csm3"}
 
-func newWorld(t *testing.T) *world { return newWorldOn(t, statetest.New) }
-
-func newWorldOn(t *testing.T, open func(testing.TB, ...state.Module) *statetest.Log) *world {
+func newWorld(t *testing.T) *world {
 	t.Helper()
-	l := open(t, members.Module(), keyring.Module(), authority.Module(),
+	l := statetest.New(t, members.Module(), keyring.Module(), authority.Module(),
 		ledger.Module(authority.Issuers{}, move.Guard), fleet.Module(), joining.Module(), access.Module(), systemca.Module())
 	w := &world{t: t, log: l, leaf: map[string]*x509.Certificate{}, chain: map[string][]*x509.Certificate{}}
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})

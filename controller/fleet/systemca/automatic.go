@@ -11,9 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/internal/backoff"
 )
 
-// schemaAutomatic is the alteration that lets the leader rotate the system CA, even an expired one. It changes no table.
-const schemaAutomatic = 9610
-
 // systemActor starts and retires automatic rotations.
 const systemActor = "system"
 
@@ -40,7 +37,7 @@ type Scheduler struct {
 	retryAt  time.Time
 }
 
-// schedule is what the Scheduler decides by. root is nil until the upgrade is finalized, and newest is zero without a rotation.
+// schedule is what the Scheduler decides by. newest is zero without a rotation.
 type schedule struct {
 	root    *authority.Issuer
 	expired bool
@@ -49,9 +46,6 @@ type schedule struct {
 
 func (r *Rotations) readSchedule(ctx context.Context) (schedule, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (s schedule, err error) {
-		if on, err := state.InForce(ctx, q, schemaAutomatic); err != nil || !on {
-			return s, err
-		}
 		sys, err := authority.InState(ctx, q, authority.SystemName)
 		if err != nil {
 			return s, err
@@ -63,9 +57,8 @@ func (r *Rotations) readSchedule(ctx context.Context) (schedule, error) {
 		if len(rows) > 0 {
 			s.newest = rows[0]
 		}
-		s.root = sys.ActiveRoot()
-		s.expired, err = rootExpired(ctx, q, sys, r.clock.Now())
-		return s, err
+		s.root, s.expired = sys.ActiveRoot(), rootExpired(sys, r.clock.Now())
+		return s, nil
 	})
 }
 

@@ -1,7 +1,6 @@
 package systemca
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -14,11 +13,9 @@ import (
 const absentFor = time.Hour
 
 // rootExpired reports whether the active root has expired, or is too close to that to sign.
-func rootExpired(ctx context.Context, q state.Querier, sys *authority.Authority, now time.Time) (bool, error) {
-	if root := sys.ActiveRoot(); root == nil || sys.Signing("", now) != nil || now.Before(root.Certificate.NotBefore) {
-		return false, nil
-	}
-	return state.InForce(ctx, q, schemaAutomatic)
+func rootExpired(sys *authority.Authority, now time.Time) bool {
+	root := sys.ActiveRoot()
+	return root != nil && sys.Signing("", now) == nil && !now.Before(root.Certificate.NotBefore)
 }
 
 // withoutOperator drops the obstacles that only an operator could clear, because none can log in while the root is expired.
@@ -41,8 +38,8 @@ func checkRootSigns(a *state.Apply) error {
 	if err != nil {
 		return err
 	}
-	if expired, err := rootExpired(a.Context(), a.Querier(), sys, a.Now); err != nil || !expired {
-		return err
+	if !rootExpired(sys, a.Now) {
+		return nil
 	}
 	return fault.New(fault.Refused, "root-expired", "the old root has expired, so it cannot sign again").
 		Do("finish the rotation: `csm rotation explain --system` shows what it waits for")

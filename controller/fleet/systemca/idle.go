@@ -13,13 +13,9 @@ import (
 // CheckIdle returns a fault while a system CA rotation runs. It guards operations that must not overlap with one.
 // An automatic rotation does not count during the months in which it only waits for its retire.
 func CheckIdle(ctx context.Context, q state.Querier, _ time.Time) error {
-	automatic, err := state.InForce(ctx, q, schemaAutomatic)
-	if err != nil {
-		return err
-	}
 	var name string
 	found, err := state.Found(q.QueryRowContext(ctx, `SELECT name FROM system_rotations
-		WHERE ended_ms = 0 AND NOT (? AND actor = ? AND phase = ?)`, automatic, systemActor, string(phases.Reissued)).Scan(&name))
+		WHERE ended_ms = 0 AND NOT (actor = ? AND phase = ?)`, systemActor, string(phases.Reissued)).Scan(&name))
 	if !found {
 		return err
 	}

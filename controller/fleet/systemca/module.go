@@ -18,11 +18,8 @@ func (m machine) module() state.Module {
 			state.Redate("system_rotations", "phase_ms"),
 			state.Redate("identity_sightings", "seen_ms"),
 		},
-		Migrations: []state.Migration{{Number: 718, SQL: schema}},
-		Alterations: []state.Alteration{
-			{Number: schemaAutomatic, Opens: "automatic rotation of the system CA, also after it has expired"},
-			{Number: schemaHeldRoots, Opens: "the system CA's key in an HSM or Vault (csm rotation start --system --key-protection)"},
-		},
+		Migrations:  []state.Migration{{Number: 718, SQL: schema}},
+		Alterations: []state.Alteration{{Number: 9610}, {Number: 9990}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, m.applyStart)
 			state.Handle(r, m.applyAdvance)

@@ -1,17 +1,11 @@
 package systemca
 
 import (
-	"context"
-
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
-
-// schemaHeldRoots is the alteration that lets a root's key be in an HSM or Vault, and a rotation start without the old key.
-// An earlier release would move the key back into the state at its next rotation. It changes no table.
-const schemaHeldRoots = 9990
 
 // NewRoot holds an operator's choices for a rotation. The zero value changes nothing but the root.
 type NewRoot struct {
@@ -20,20 +14,8 @@ type NewRoot struct {
 }
 
 // resolve returns the options for the root that follows present.
-func (n NewRoot) resolve(ctx context.Context, q state.Querier, present *authority.Issuer) (authority.SuccessionOptions, error) {
-	o := authority.SuccessionOptions{KeyProtection: present.Holder(), KeyLost: n.KeyLost}
-	if n == (NewRoot{}) {
-		return o, nil
-	}
-
-	known, err := state.InForce(ctx, q, schemaHeldRoots)
-	if err != nil {
-		return o, err
-	}
-	if !known {
-		return o, state.NotUpgraded("the system CA's key can be moved or replaced after a loss when the upgrade is finalized")
-	}
-
+func (n NewRoot) resolve(present *authority.Issuer) (o authority.SuccessionOptions, err error) {
+	o = authority.SuccessionOptions{KeyProtection: present.Holder(), KeyLost: n.KeyLost}
 	if n.KeyProtection != "" {
 		o.KeyProtection, err = keyring.ParseProtection(n.KeyProtection)
 	}
@@ -42,10 +24,6 @@ func (n NewRoot) resolve(ctx context.Context, q state.Querier, present *authorit
 
 // newRootOf reads the choices from what a command brings, so that the plan's hash covers what really happens.
 func newRootOf(a *state.Apply, c *clusterv1.StartSystemRotation) (NewRoot, error) {
-	if !a.InForce(schemaHeldRoots) {
-		return NewRoot{}, nil
-	}
-
 	holder, err := keyring.HolderOf(a.Context(), a.Querier(), c.GetRoot().GetKey())
 	return NewRoot{KeyProtection: holder.Flag(), KeyLost: len(c.NewWithOld)+len(c.OldWithNew) == 0}, err
 }

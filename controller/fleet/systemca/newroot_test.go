@@ -8,9 +8,7 @@ import (
 	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 var keyLost = systemca.NewRoot{KeyLost: true}
@@ -31,17 +29,6 @@ func TestAPlanCoversTheChoicesForTheKey(t *testing.T) {
 	w := newWorld(t)
 	w.refused(w.propose(w.startCommand(systemca.NewRoot{KeyProtection: "hsm"}, authority.SuccessionOptions{})), "plan-hash")
 	w.refused(w.propose(w.startCommand(systemca.NewRoot{}, authority.SuccessionOptions{KeyLost: true})), "plan-hash")
-}
-
-func TestTheChoicesForTheKeyWaitForTheUpgrade(t *testing.T) {
-	w := newWorldOn(t, statetest.Released)
-	for _, n := range []systemca.NewRoot{{KeyProtection: "hsm"}, keyLost} {
-		if _, err := w.Plan(ctx, n); !fault.HasReason(err, "not-upgraded") {
-			t.Errorf("plan of %+v: got %v, want not-upgraded", n, err)
-		}
-	}
-
-	w.refused(w.propose(w.startCommand(systemca.NewRoot{}, authority.SuccessionOptions{KeyLost: true})), "bad-cross-certificate")
 }
 
 func TestARotationWithoutTheOldKeyCannotGoBack(t *testing.T) {

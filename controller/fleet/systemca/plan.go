@@ -50,16 +50,14 @@ func buildPlan(ctx context.Context, q state.Querier, now time.Time, n NewRoot) (
 		return p, err
 	}
 	p.issuer = sys.Signing("", now)
-	if expired, err := rootExpired(ctx, q, sys, now); err != nil {
-		return p, err
-	} else if expired {
+	if rootExpired(sys, now) {
 		p.issuer = sys.ActiveRoot()
 	}
 	if p.issuer == nil {
 		return p, fault.New(fault.Unavailable, "no-root", "the system authority has no root that can sign").Do("restore a backup")
 	}
 	p.Before, p.After, p.Pin = p.issuer.Name, "a new root", identity.Pin(p.issuer.Certificate)
-	if p.options, err = n.resolve(ctx, q, p.issuer); err != nil {
+	if p.options, err = n.resolve(p.issuer); err != nil {
 		return p, err
 	}
 	p.KeyProtection = string(p.options.KeyProtection)
@@ -108,7 +106,7 @@ func buildPlan(ctx context.Context, q state.Querier, now time.Time, n NewRoot) (
 	p.Notes = append(describeKey(p.issuer.Holder(), p.options), p.Notes...)
 
 	hashed := []any{certificate.Hex(certificate.Fingerprint(p.issuer.Certificate.Raw)), p.Controllers, p.Administrators, p.Blockers}
-	if p.options != (authority.SuccessionOptions{KeyProtection: p.issuer.Holder()}) { // other plans keep the hash of earlier releases
+	if p.options != (authority.SuccessionOptions{KeyProtection: p.issuer.Holder()}) { // the hash covers only options that differ from the default
 		hashed = append(hashed, p.options.KeyProtection, p.options.KeyLost)
 	}
 	p.Hash, err = hashOf(hashed)

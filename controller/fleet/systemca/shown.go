@@ -8,8 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 )
 
-// worded returns the gates' reasons as readers see them. Their own sentences are those of earlier releases, which replicate
-// refusals.
+// worded returns the gates' reasons as readers see them.
 func (v View) worded(reasons []Reason) []Reason {
 	identities := make(map[string]Identity, len(v.Identities))
 	for _, x := range v.Identities {

@@ -87,11 +87,10 @@ func loadView(ctx context.Context, q state.Querier, now time.Time, r row) (View,
 		}
 		v.Identities = append(v.Identities, some...)
 	}
-	expired, err := rootExpired(ctx, q, s.sys, now)
-	if expired {
+	if rootExpired(s.sys, now) {
 		v = v.withoutOperator(r.since)
 	}
-	return v, err
+	return v, nil
 }
 
 // withSighting fills in an identity from its last sighting.

@@ -16,7 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -179,11 +178,8 @@ func (s service) checkRequests(b SignerChange) (string, error) {
 		return "", err
 	}
 
-	switch {
-	case len(b.AllowNames) > 0 && b.Reason == "":
+	if len(b.AllowNames) > 0 && b.Reason == "" {
 		return "", fault.NoReason()
-	case len(subject)+len(b.AllowNames) > 0 && !s.Store.InForce(orders.SchemaRequests):
-		return "", state.NotUpgraded("the controllers cannot give a signer a subject or added names yet")
 	}
 	return subject.String(), nil
 }
@@ -210,10 +206,6 @@ func warnOfDropped(ctx context.Context, before orders.Settings, next SignerSetti
 
 // checkSigner returns the chain to pin, root last.
 func (s service) checkSigner(ctx context.Context, name string, b SignerChange) ([]*x509.Certificate, error) {
-	if !s.Store.InForce(orders.Schema) {
-		return nil, state.NotUpgraded("the controllers cannot order from another CA yet")
-	}
-
 	// All tenants share the controllers' Vault login and commands, so choosing one needs a system-wide role.
 	if before, _ := s.Settings(ctx, name); b.Signer != signer.Person && b.Signer != before.Signer {
 		if err := rest.Authorize(ctx, "signer:set", "system/signers"); err != nil {

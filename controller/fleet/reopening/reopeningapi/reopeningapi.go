@@ -39,9 +39,6 @@ func Feature(env feature.Env) feature.Feature {
 }
 
 func (s service) record(ctx context.Context) error {
-	if !s.env.Store.InForce(reopening.Schema) {
-		return nil
-	}
 	clusters, err := state.Select(ctx, s.env.Store, state.Text, `SELECT cluster FROM protections ORDER BY cluster`)
 	if err != nil {
 		return fmt.Errorf("list the protected clusters: %w", err)
