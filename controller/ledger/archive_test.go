@@ -22,6 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivetest"
 	"github.com/cassandra-security-manager/csm/controller/ledger/ledgertest"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -46,7 +47,7 @@ func newArchiveFixture(t *testing.T) *archiveFixture {
 }
 
 func newArchiveFixtureOf(t *testing.T, sources ...archive.Source) *archiveFixture {
-	log := statetest.New(t, append(archivetest.Modules(sources, ledger.PruneHistory), ledger.Module(ledgertest.AnyIssuer{}))...)
+	log := statetest.New(t, append(archivetest.Modules(sources, ledger.PruneHistory), members.Module(), ledger.Module(ledgertest.AnyIssuer{}))...)
 	f := &archiveFixture{Fixture: archivetest.New(t, log, sources...), t: t, log: log}
 	f.ledger = ledger.NewReplicated(log.Store, log.Clock).WithArchive(f.Archive)
 	return f

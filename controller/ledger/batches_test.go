@@ -108,26 +108,19 @@ func TestARepeatedGroupRunsOnceAndAMalformedOneNotAtAll(t *testing.T) {
 	}
 }
 
-func TestCertificatesShareEntriesOnlyAfterTheUpgrade(t *testing.T) {
-	l := statetest.Released(t, ledger.Module(ledgertest.AnyIssuer{}))
-	records := rowsOf(123)
-	records[0].Names[0].Value, records[122].Names[0].Value = "both.example", "both.example"
-	entries := func(records []*clusterv1.RecordCertificate) uint64 {
-		before := l.Store.Applied()
-		if _, errs := recordTogether(l, records...); slices.ContainsFunc(errs, func(err error) bool { return err != nil }) {
-			t.Fatal(errs)
-		}
-		return l.Store.Applied() - before
+func TestCertificatesShareEntries(t *testing.T) {
+	l := statetest.New(t, ledger.Module(ledgertest.AnyIssuer{}))
+	records := rowsOf(120)
+	records[0].Names[0].Value, records[119].Names[0].Value = "both.example", "both.example"
+	before := l.Store.Applied()
+	if _, errs := recordTogether(l, records...); slices.ContainsFunc(errs, func(err error) bool { return err != nil }) {
+		t.Fatal(errs)
 	}
-	if n := entries(records[:3]); n != 3 {
-		t.Errorf("3 certificates took %d entries before the upgrade", n)
-	}
-	l.Upgrade(t)
-	if n := entries(records[3:]); n != 3 {
+	if n := l.Store.Applied() - before; n != 3 {
 		t.Errorf("120 certificates took %d entries", n)
 	}
 	found, _, err := ledger.NewReplicated(l.Store, l.Clock).List(t.Context(), ledger.Filter{NamePrefix: "both"}, ledger.Page{})
-	if err != nil || len(found) != 2 || found[0].RequestID != "122" || found[1].RequestID != "0" {
+	if err != nil || len(found) != 2 || found[0].RequestID != "119" || found[1].RequestID != "0" {
 		t.Errorf("found %d certificates, %v", len(found), err)
 	}
 }

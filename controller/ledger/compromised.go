@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"context"
 	"database/sql"
 	"errors"
 	"time"
@@ -21,9 +20,6 @@ CREATE TABLE compromised_keys (
 ) WITHOUT ROWID;
 `
 
-// BlockedKeys is the alteration that stops issuance for keys that were revoked as compromised.
-const BlockedKeys = 411
-
 // blockKeys blocks the keys that were revoked before the alteration: with keyCompromise (1), or for a CA's own key with
 // cACompromise (2).
 const blockKeys = `
@@ -36,14 +32,8 @@ INSERT INTO compromised_keys (key_sha256, time)
 const revokedAsCompromised = `state = 'revoked' AND state <> 'active' AND key_sha256 <> x'' AND ` +
 	`(reason = 1 OR reason = 2 AND template IN ('root', 'issuer'))`
 
-// BlocksByTenant is the alteration since which a revocation blocks a key only in its own tenant. Certificates and requests are
-// public, so a tenant can get a certificate for a key that it does not hold. compromised_keys then holds the keys that are
-// blocked in all tenants.
-const (
-	tenantBlocksTable = 9521
-	BlocksByTenant    = 9522
-)
-
+// A revocation blocks a key only in its own tenant. Certificates and requests are public, so a tenant can get a certificate for a key
+// that it does not hold. compromised_keys holds the keys that are blocked in all tenants.
 const tenantBlocksSchema = `
 CREATE TABLE tenant_compromised_keys (
   key_sha256 BLOB NOT NULL,
@@ -64,15 +54,6 @@ DELETE FROM compromised_keys AS k
   WHERE EXISTS (SELECT 1 FROM tenant_compromised_keys t WHERE t.key_sha256 = k.key_sha256 AND t.time <= k.time);
 `
 
-// UnblockedKeys counts the compromised keys that can still get certificates because BlockedKeys is not in force.
-func UnblockedKeys(ctx context.Context, q state.Querier) (n int, err error) {
-	if blocked, err := state.InForce(ctx, q, BlockedKeys); err != nil || blocked {
-		return 0, err
-	}
-	err = q.QueryRowContext(ctx, `SELECT count(DISTINCT key_sha256) FROM certificates WHERE `+revokedAsCompromised).Scan(&n)
-	return n, err
-}
-
 // Compromises reports whether this reason means that the key of a certificate with the given template is compromised.
 // cACompromise refers to the CA's key, so on a leaf it says nothing about the leaf's own key.
 func (r Reason) Compromises(template string) bool {
@@ -82,7 +63,7 @@ func (r Reason) Compromises(template string) bool {
 // settle completes a revocation: it blocks the key if it is compromised, and notifies watchers.
 func (r revocable) settle(a *state.Apply, name string, why Reason) error {
 	a.KeepTime() // revocation lists are dated by it
-	if a.InForce(BlockedKeys) && why.Compromises(r.template) && len(r.key) > 0 {
+	if why.Compromises(r.template) && len(r.key) > 0 {
 		if err := r.block(a); err != nil {
 			return err
 		}
@@ -98,22 +79,12 @@ func (r revocable) settle(a *state.Apply, name string, why Reason) error {
 // WithdrawalSignal is signalled whenever a certificate is revoked for a reason other than Superseded, since state.Release13.
 const WithdrawalSignal = "system/withdrawnCertificates"
 
-// CompromiseSignal is signalled whenever a revocation blocks a key, since the migration CompromiseSignals.
-const CompromiseSignal, CompromiseSignals = "system/compromisedKeys", 9920
+// CompromiseSignal is signalled whenever a revocation blocks a key.
+const CompromiseSignal = "system/compromisedKeys"
 
 func (r revocable) block(a *state.Apply) error {
-	if a.InForce(CompromiseSignals) {
-		a.Touch(state.Signalled, CompromiseSignal)
-	}
-	if !a.InForce(BlocksByTenant) {
-		return r.blockEverywhere(a)
-	}
+	a.Touch(state.Signalled, CompromiseSignal)
 	_, err := a.Exec(`INSERT INTO tenant_compromised_keys VALUES (?,?,?) ON CONFLICT DO NOTHING`, r.key, r.tenant, a.Now.UnixMilli())
-	return err
-}
-
-func (r revocable) blockEverywhere(a *state.Apply) error {
-	_, err := a.Exec(`INSERT INTO compromised_keys (key_sha256, time) VALUES (?, ?) ON CONFLICT DO NOTHING`, r.key, a.Now.UnixMilli())
 	return err
 }
 
@@ -134,7 +105,8 @@ func blockKey(a *state.Apply, c *clusterv1.BlockKey) (*clusterv1.Empty, error) {
 		return nil, err
 	}
 	a.Touch(state.Updated, c.Certificate)
-	return &clusterv1.Empty{}, r.blockEverywhere(a)
+	_, err = a.Exec(`INSERT INTO compromised_keys (key_sha256, time) VALUES (?, ?) ON CONFLICT DO NOTHING`, r.key, a.Now.UnixMilli())
+	return &clusterv1.Empty{}, err
 }
 
 // checkKey refuses a key that is blocked in the tenant, for every requester and kind of certificate.

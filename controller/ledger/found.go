@@ -162,10 +162,6 @@ func parts(records []*clusterv1.FoundRecord) func(func(part) bool) {
 	}
 }
 
-// sharedBodies is the alteration since which a found certificate that CSM issued uses the ledger's copy of its bytes.
-// That copy stays in the state for as long as the certificate is found.
-const sharedBodies = 953
-
 const dropSharedBodies = `DELETE FROM found_bodies WHERE EXISTS (SELECT 1 FROM certificates c WHERE c.sha256 = found_bodies.sha256)`
 
 // ForgetFound deletes what was found on a node. Call it only in Apply.
@@ -179,9 +175,6 @@ func ForgetFound(a *state.Apply, node string) error {
 
 // forgetFoundOfTenant deletes a tenant's imports, and what agents found on its nodes.
 func forgetFoundOfTenant(a *state.Apply, tenant string) error {
-	if !a.InForce(state.ThoroughDeletion) {
-		return nil
-	}
 	nodes, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT node FROM found_scans WHERE `+state.Below("node")+`
 		UNION SELECT node FROM found_certificates WHERE `+state.Below("node")+` ORDER BY node`, resource.Tenant(tenant))
 	for _, node := range nodes {
@@ -197,9 +190,10 @@ func upsertFound(a *state.Apply, c *clusterv1.UpsertFound) (*clusterv1.Empty, er
 	now := a.Now.UnixMilli()
 	for _, f := range c.Found {
 		sum := sha256.Sum256(f.Der)
+		// A certificate that CSM issued uses the ledger's copy of its bytes, which stays in the state for as long as it is found.
 		if _, err := a.Exec(`INSERT INTO found_bodies (sha256, der) SELECT ?1, ?2
-			WHERE NOT (?3 AND EXISTS (SELECT 1 FROM certificates WHERE sha256 = ?1 AND length(der) > 0)) ON CONFLICT DO NOTHING`,
-			sum[:], f.Der, a.InForce(sharedBodies)); err != nil {
+			WHERE NOT EXISTS (SELECT 1 FROM certificates WHERE sha256 = ?1 AND length(der) > 0) ON CONFLICT DO NOTHING`,
+			sum[:], f.Der); err != nil {
 			return nil, err
 		}
 		if _, err := a.Exec(`INSERT OR REPLACE INTO found_certificates (node, path, entry, sha256, tenant, cluster, format, subject,
@@ -254,10 +248,8 @@ func dropOtherScans(a *state.Apply, node string, scan []byte) error {
 	return updateFoundSince(a, node)
 }
 
-// foundSince is the migration that records when a certificate was first found on a node. found_certificates has only
-// the time of the node's last changed report. The index gives the inventory its order.
-const foundSince = 1001
-
+// found_since records when a certificate was first found on a node. found_certificates has only the time of the node's last changed
+// report. The index gives the inventory its order.
 const foundSinceSchema = `
 CREATE TABLE found_since (
   node TEXT NOT NULL,
@@ -269,9 +261,6 @@ CREATE INDEX found_certificates_expiry ON found_certificates (not_after, sha256,
 
 // updateFoundSince makes found_since match the certificates that a node has now.
 func updateFoundSince(a *state.Apply, node string) error {
-	if !a.InForce(foundSince) {
-		return nil
-	}
 	if _, err := a.Exec(`DELETE FROM found_since WHERE node = ?1
 		AND sha256 NOT IN (SELECT sha256 FROM found_certificates WHERE node = ?1)`, node); err != nil {
 		return err

@@ -10,9 +10,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Inheritance is the alteration that allows importing a CA's existing revocations.
-const Inheritance = 335
-
 // inherit handles InheritRevocations.
 func inherit(a *state.Apply, c *clusterv1.InheritRevocations) (*clusterv1.Empty, error) {
 	if len(c.Revocations) > MaxRevocations {

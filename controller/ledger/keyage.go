@@ -6,9 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// KeyAges is the migration since which the ledger remembers when a key was first certified, after archiving that certificate.
-const KeyAges = 9900
-
+// key_ages remembers when a key was first certified, after that certificate was archived.
 // A row exists only while the tenant has a certificate for the key in the state.
 const keyAgesSchema = `
 CREATE TABLE key_ages (
@@ -18,14 +16,14 @@ CREATE TABLE key_ages (
   PRIMARY KEY (key_sha256, tenant)
 ) STRICT;`
 
-// KeySinceSQL is the start of the tenant's first certificate for the key of the row c of certificates. It needs KeyAges.
+// KeySinceSQL is the start of the tenant's first certificate for the key of the row c of certificates.
 const KeySinceSQL = `min(
 	(SELECT k.not_before FROM certificates k WHERE k.key_sha256 = c.key_sha256 AND +k.tenant = c.tenant ORDER BY k.seq LIMIT 1),
 	coalesce((SELECT a.not_before FROM key_ages a WHERE a.key_sha256 = c.key_sha256 AND a.tenant = c.tenant), c.not_before))`
 
 // keepKeyAge runs after a certificate has left the state.
 func keepKeyAge(a *state.Apply, tenant string, key []byte, notBefore int64) error {
-	if !a.InForce(KeyAges) || len(key) == 0 {
+	if len(key) == 0 {
 		return nil
 	}
 

@@ -12,20 +12,19 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 	return state.Module{
 		Name: "ledger",
 		Migrations: []state.Migration{{Number: 400, SQL: schema}, {Number: 410, SQL: compromisedSchema},
-			{Number: foundSince, SQL: foundSinceSchema, Opens: "the inventory shows since when a certificate is in a file"},
-			{Number: SealedBodies, SQL: sealedSchema, Opens: "certificates that are readable only in their tenant's regions"},
-			{Number: tenantBlocksTable, SQL: tenantBlocksSchema, Opens: "a list of compromised keys for each tenant"},
-			{Number: Batches, SQL: tailSchema, Opens: "faster issuing: many certificates share one write"},
-			{Number: KeyAges, SQL: keyAgesSchema, Opens: "compliance counts the age of a key from its first certificate"}},
+			{Number: 1001, SQL: foundSinceSchema},
+			{Number: 1340, SQL: sealedSchema},
+			{Number: 9521, SQL: tenantBlocksSchema},
+			{Number: 1300, SQL: tailSchema},
+			{Number: 9900, SQL: keyAgesSchema}},
 		Alterations: []state.Alteration{
-			{Number: SerialsPerIssuer, Rebuild: "certificates", SQL: serialsPerIssuer,
-				Opens: "certificates of other CAs whose serial numbers another issuer uses too"},
-			{Number: BlockedKeys, SQL: blockKeys, Opens: "bulk revocation, and no new certificates for compromised keys"},
-			{Number: BlocksByTenant, SQL: narrowBlocks, Opens: "a revocation blocks a compromised key only in its own tenant"},
-			{Number: RevokedCAs, Opens: "a security event when a CA is revoked, and no rotation to a revoked CA"},
-			{Number: sharedBodies, SQL: dropSharedBodies, Opens: "certificates that agents find are not stored a second time"},
-			{Number: Inheritance, Opens: "import of a CA with its revocation list"},
-			{Number: SerialRevocations, Opens: "revocation of certificates that were issued after a restored backup"},
+			{Number: 401, Rebuild: "certificates", SQL: serialsPerIssuer},
+			{Number: 411, SQL: blockKeys},
+			{Number: 9522, SQL: narrowBlocks},
+			{Number: 9500},
+			{Number: 953, SQL: dropSharedBodies},
+			{Number: 335},
+			{Number: 9660},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, recorder(guards))
@@ -160,10 +159,7 @@ CREATE TABLE found_scans (
 ) WITHOUT ROWID;
 `
 
-// SerialsPerIssuer is the alteration that makes serials unique per issuer only, as in RFC 5280 (4.1.2.2). External CAs
-// choose their serials independently.
-const SerialsPerIssuer = 401
-
+// serialsPerIssuer makes serials unique per issuer only, as in RFC 5280 (4.1.2.2). External CAs choose their serials independently.
 const serialsPerIssuer = `
 CREATE TABLE certificates_next (
   seq INTEGER PRIMARY KEY,

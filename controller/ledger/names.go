@@ -11,9 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Batches is the migration since which several certificates can share a raft entry, and names are indexed in batches.
-const Batches = 1300
-
 // The tail holds the names that are not indexed yet. id starts at 1 whenever the tail is empty.
 const tailSchema = `
 CREATE TABLE certificate_name_tail (
@@ -31,14 +28,6 @@ const tailRows = 1024
 // insertNames makes the certificate that Apply is recording searchable by its names.
 func insertNames(a *state.Apply, names []*clusterv1.CertificateName) error {
 	values, kinds := distinctValues(names)
-	if !a.InForce(Batches) {
-		for _, value := range values {
-			if err := indexValue(a, value, kinds[value]); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
 	var last int64
 	for _, value := range values {
 		kind := kinds[value][0]
@@ -133,7 +122,7 @@ func nameIDsOfReleased(ctx context.Context, q state.Querier, seqs []int64) (map[
 
 // deleteNames removes a certificate from the index or the tail, and the names that no other certificate has.
 func deleteNames(a *state.Apply, seq int64, ids []int64) error {
-	if len(ids) == 1 && ids[0] == inTail && a.InForce(Batches) {
+	if len(ids) == 1 && ids[0] == inTail {
 		n, err := state.Affected(a.Exec(`DELETE FROM certificate_name_tail WHERE seq = ?`, seq))
 		if err == nil && n == 0 {
 			return fault.New(fault.Stale, "certificate-changed", "a certificate was indexed while it was archived").Do("try again")
@@ -150,38 +139,6 @@ func deleteNames(a *state.Apply, seq int64, ids []int64) error {
 		}
 	}
 	return nil
-}
-
-// indexValue records that this certificate contains value as each of the given kinds of name, as before Batches.
-func indexValue(a *state.Apply, value string, kinds []string) error {
-	if len(kinds) <= 2 {
-		n, err := useName(a, value, kinds[0], kinds[len(kinds)-1])
-		if err != nil || n == len(kinds) {
-			return err
-		}
-	}
-	for _, kind := range kinds {
-		if _, err := a.Exec(`INSERT INTO certificate_names (kind, value) VALUES (?, ?) ON CONFLICT DO NOTHING`, kind, value); err != nil {
-			return err
-		}
-		if _, err := useName(a, value, kind, kind); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// useName links this certificate to existing names with the given value and either kind, and returns the number of new
-// links. The plus signs stop the planner from building a table of the two kinds; a value has few kinds anyway. It uses
-// OR IGNORE because ON CONFLICT does not cover NOT NULL, and a statement that can fail halfway needs its own journal.
-func useName(a *state.Apply, value, kind, other string) (int, error) {
-	res, err := a.Exec(`INSERT OR IGNORE INTO certificate_name_uses (name, seq) SELECT id, ? FROM certificate_names WHERE value = ? AND (+kind = ? OR +kind = ?)`,
-		int64(a.Index), value, kind, other)
-	if err != nil {
-		return 0, err
-	}
-	n, err := res.RowsAffected()
-	return int(n), err
 }
 
 // AlternativeNames returns the subject alternative names of a record for its audit event, separated by spaces.

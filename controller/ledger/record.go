@@ -42,11 +42,7 @@ func recorder(guards []Guard) func(*state.Apply, *clusterv1.RecordCertificate) (
 			return nil, err
 		}
 		// Omit the DER: the proposer has it, and the reply is stored for as long as the request may be retried.
-		reply := &clusterv1.RecordedCertificate{Name: name, Issuer: c.Issuer, RenewAtMs: c.RenewAtMs}
-		if a.InForce(Batches) {
-			reply.Seq = uint64(Seq(a))
-		}
-		return reply, nil
+		return &clusterv1.RecordedCertificate{Name: name, Issuer: c.Issuer, RenewAtMs: c.RenewAtMs, Seq: uint64(Seq(a))}, nil
 	}
 }
 
@@ -196,7 +192,7 @@ func bytesOf(b []byte) []byte {
 	return b
 }
 
-// Since Batches, a row's key is seqBase + index<<partBits + part. Older keys are raft indexes, far below seqBase.
+// A row's key is seqBase + index<<partBits + part. Older keys are raft indexes, far below seqBase.
 const (
 	seqBase  = 1 << 40
 	partBits = 6
@@ -205,9 +201,6 @@ const (
 
 // Seq returns the key of the certificate that this command records. It is larger than all earlier keys.
 func Seq(a *state.Apply) int64 {
-	if !a.InForce(Batches) {
-		return int64(a.Index)
-	}
 	return seqBase + int64(a.Index)<<partBits + int64(a.Part)
 }
 

@@ -9,9 +9,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// RevokedCAs is the alteration from which Apply refuses the certificates of a revoked CA, and records CARevoked.
-const RevokedCAs = 9500
-
 // CARevocations is signalled when the certificate of any CA is revoked.
 const CARevocations = "system/caRevocations"
 
@@ -26,9 +23,7 @@ func (r revocable) announceCA(a *state.Apply, name string, why Reason) {
 		return
 	}
 	a.Touch(state.Signalled, CARevocations) // a signal is not replicated, so it needs no schema number
-	if a.InForce(RevokedCAs) {
-		a.RecordAlso(CARevoked.On(name).With("why", why.String()))
-	}
+	a.RecordAlso(CARevoked.On(name).With("why", why.String()))
 }
 
 // IsCA reports whether the named certificate is that of a CA. It fails for a certificate that the state does not hold.

@@ -13,9 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// SerialRevocations is the alteration since which a certificate can be revoked without its row.
-const SerialRevocations = 9660
-
 // SerialRevoked holds all that is needed to repeat the revocation after another restore.
 var SerialRevoked = events.Type{Name: "certificate.revoke-serial", Severity: events.Medium, Security: true,
 	Doc: "A certificate was revoked by its issuer and serial number, or its revocation was repeated after a restore."}

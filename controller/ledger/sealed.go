@@ -12,9 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// SealedBodies is the migration since which a certificate's body can be sealed under its tenant's key.
-const SealedBodies = 1340
-
 // common_name is a keyed hash. It comes first, so that reading it never follows the body to an overflow page.
 const sealedSchema = `
 CREATE TABLE sealed_certificates (
@@ -63,9 +60,6 @@ func insertSealed(a *state.Apply, s *clusterv1.SealedCertificate) error {
 }
 
 func deleteSealed(a *state.Apply, seq int64) error {
-	if !a.InForce(SealedBodies) {
-		return nil
-	}
 	_, err := a.Exec(`DELETE FROM sealed_certificates WHERE seq = ?`, seq)
 	return err
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivetest"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -70,7 +71,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T) *fixture {
-	log := statetest.New(t, append(archivetest.Modules([]archive.Source{notes}), notesModule)...)
+	log := statetest.New(t, append(archivetest.Modules([]archive.Source{notes}), members.Module(), notesModule)...)
 	f := &fixture{Fixture: archivetest.New(t, log, notes), t: t, log: log}
 	f.checker = &archive.Checker{Archive: f.Archive, Controller: "csm1", Logger: slog.New(slog.DiscardHandler),
 		Linearize: func(context.Context) error { return nil },

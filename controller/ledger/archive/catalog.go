@@ -67,10 +67,6 @@ type Query struct {
 // Segments returns the segments that s selects, by descending last key. Use the transaction that reads the state's own
 // records, so that archiving cannot hide or repeat any.
 func Segments(ctx context.Context, q state.Querier, s Query) ([]Segment, error) {
-	place, err := placeColumn(ctx, q)
-	if err != nil {
-		return nil, err
-	}
 	where, args := []string{"TRUE"}, []any{}
 	add := func(set bool, condition string, arg any) {
 		if set {
@@ -80,13 +76,13 @@ func Segments(ctx context.Context, q state.Querier, s Query) ([]Segment, error) 
 	add(s.ID != "", "id = ?", s.ID)
 	add(s.Kind != "", "kind = ?", string(s.Kind))
 	add(s.Tenant != nil, "tenant = ?", s.Tenant)
-	add(s.InLedger != nil, place+" = ?", s.InLedger)
+	add(s.InLedger != nil, "in_ledger = ?", s.InLedger)
 	add(s.FromKey > 0, "last_key >= ?", int64(min(s.FromKey, math.MaxInt64)))
 	add(s.BeforeKey > 0, "first_key < ?", int64(min(s.BeforeKey, math.MaxInt64)))
 	add(!s.From.IsZero(), "newest_ms >= ?", s.From.UnixMilli())
 	add(!s.To.IsZero(), "oldest_ms <= ?", s.To.UnixMilli())
 	all, err := state.Collect(ctx, q, scanSegment, `SELECT id, kind, tenant, first_key, last_key, oldest_ms, newest_ms, records,
-		size, create_ms, dek, `+place+` FROM archive_segments WHERE `+strings.Join(where, " AND ")+` ORDER BY last_key DESC, id`, args...)
+		size, create_ms, dek, in_ledger FROM archive_segments WHERE `+strings.Join(where, " AND ")+` ORDER BY last_key DESC, id`, args...)
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}

@@ -8,21 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-// LedgerSchema is the migration of package archivering since which a segment can be on Cassandra.
-const LedgerSchema = 1320
-
-// placeColumn returns the SQL for Segment.InLedger.
-func placeColumn(ctx context.Context, q state.Querier) (string, error) {
-	if on, err := state.InForce(ctx, q, LedgerSchema); err != nil || !on {
-		return "FALSE", err
-	}
-	return "in_ledger", nil
-}
 
 // isUnreachable reports whether a store could not be asked. That says nothing about the file.
 func isUnreachable(err error) bool { return fault.Is(err, fault.Unavailable) }

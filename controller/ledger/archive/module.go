@@ -12,9 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Schema is the migration that creates the archive's tables.
-const Schema = 952
-
 const schema = `
 CREATE TABLE archive_segments (
   id TEXT PRIMARY KEY,
@@ -79,11 +76,9 @@ type Pruner func(*state.Apply) (int64, error)
 // Module returns the tables and commands of the archive.
 func Module(sources []Source, pruners ...Pruner) state.Module {
 	return state.Module{
-		Name: "archive",
-		Migrations: []state.Migration{
-			{Number: Schema, SQL: schema, Opens: "deletes rollouts after 90 days, except each cluster's newest ten; " +
-				"certificates and audit events then move to the archive"},
-		},
+		Name:        "archive",
+		Migrations:  []state.Migration{{Number: 952, SQL: schema}},
+		Alterations: []state.Alteration{{Number: 1320, SQL: `ALTER TABLE archive_segments ADD COLUMN in_ledger INTEGER NOT NULL DEFAULT 0;`}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, func(a *state.Apply, c *clusterv1.CommitSegments) (*clusterv1.Empty, error) {
 				return &clusterv1.Empty{}, commit(a, c, sources)

@@ -83,7 +83,7 @@ func (s *Store) missingRevocation(ctx context.Context, r *revokedRow) (*clusterv
 	entry := &clusterv1.SerialRevocation{Issuer: r.issuer, Serial: r.serial, Reason: uint32(r.gravestReason()),
 		TimeMs: r.revoked.UnixMilli(), NotAfterMs: r.notAfter.UnixMilli()}
 	var known *ledger.Certificate
-	var lacks, finalized bool
+	var lacks bool
 	err := s.State.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		switch known, err = ledger.RowByFingerprint(ctx, q, r.sha256); {
 		case err != nil:
@@ -94,9 +94,7 @@ func (s *Store) missingRevocation(ctx context.Context, r *revokedRow) (*clusterv
 		case r.notAfter.Before(s.Clock.Now()): // it is archived, or only its revocation arrived
 			return nil
 		}
-		if lacks, err = ledger.LacksRevocation(ctx, q, r.tenant, entry); err == nil {
-			finalized, err = state.InForce(ctx, q, ledger.SerialRevocations)
-		}
+		lacks, err = ledger.LacksRevocation(ctx, q, r.tenant, entry)
 		return err
 	})
 	switch {
@@ -106,9 +104,6 @@ func (s *Store) missingRevocation(ctx context.Context, r *revokedRow) (*clusterv
 		return nil, fault.New(fault.Refused, ReasonRevocationMissing, "the keyspace says that the CA %s was revoked after the backup",
 			known.Subject).Do("run `csm certificate revoke %s --why %s --dry-run`, and afterwards `csm system ledger verify --wait`",
 			known.Name, r.gravestReason())
-	case !finalized:
-		return nil, fault.New(fault.Refused, ReasonRevocationMissing, "the keyspace has revocations that the restored state lacks").
-			Do("run `csm system finalize-upgrade --reason ...`, and afterwards `csm system ledger verify --wait`")
 	case known == nil && r.gravestReason() == ledger.KeyCompromise:
 		entry.KeySha256 = s.keyOf(ctx, r.sha256)
 	}

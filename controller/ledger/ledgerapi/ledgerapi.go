@@ -78,9 +78,6 @@ func (s service) controllers() []string {
 
 // reportAccess proposes only when the result changes.
 func (s service) reportAccess(ctx context.Context) error {
-	if !s.env.Store.InForce(outbox.Schema) {
-		return nil
-	}
 	problem := outbox.NotConfigured
 	if s.config.Configured() {
 		problem = ""
@@ -99,7 +96,7 @@ func (s service) reportAccess(ctx context.Context) error {
 
 // drain leaves the outbox to the job during a migration. It is silent about problems that the conditions report.
 func (s service) drain(ctx context.Context) error {
-	if !s.config.Configured() || !s.env.Store.InForce(outbox.Schema) {
+	if !s.config.Configured() {
 		return nil
 	}
 	status, err := s.status(ctx)

@@ -11,9 +11,6 @@ import (
 // ReasonFull is the reason of the fault that refuses a certificate because the outbox is full.
 const ReasonFull = "outbox-full"
 
-// ownCertificates is the alteration since which the certificates of the API port and of gateways pass a full outbox.
-const ownCertificates = 9662
-
 // Essential reports whether a certificate is for a node, a system identity or a controller's login. The ring that holds the
 // ledger may need these in order to return, so they never wait for it.
 func Essential(c *clusterv1.RecordCertificate, actor string) bool {
@@ -30,7 +27,7 @@ func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	if err != nil || !onCassandra {
 		return err
 	}
-	essential := Essential(c, a.Envelope.GetActor()) || c.Own && a.InForce(ownCertificates)
+	essential := Essential(c, a.Envelope.GetActor()) || c.Own
 	admitted, err := state.Affected(a.Exec(`UPDATE outbox SET waiting = waiting + 1 WHERE ? OR waiting < max_waiting`, essential))
 	if err != nil || admitted > 0 {
 		return err

@@ -16,9 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Schema is the migration that creates the outbox's tables.
-const Schema = 1310
-
 // Name is the ledger's resource name.
 const Name = "system/ledger"
 
@@ -88,10 +85,9 @@ func Events() []events.Type { return []events.Type{phaseSet, limitSet, bodiesAba
 // Module returns the tables and commands. It needs the ledger's tables in the same state.
 func Module() state.Module {
 	return state.Module{
-		Name:       "outbox",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "Apache Cassandra as the store of certificates"}},
-		Alterations: []state.Alteration{{Number: ownCertificates,
-			Opens: "the API port and gateways renew their certificates while the ledger's outbox is full"}},
+		Name:        "outbox",
+		Migrations:  []state.Migration{{Number: 1310, SQL: schema}},
+		Alterations: []state.Alteration{{Number: 9662}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, setPhase)
 			state.Handle(r, setLimit)

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivetest"
 	"github.com/cassandra-security-manager/csm/controller/ledger/ledgertest"
 	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -29,7 +30,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T, phases ...outbox.Phase) fixture {
-	modules := append(archivetest.Modules(nil), ledger.Module(ledgertest.AnyIssuer{}, outbox.Guard), outbox.Module())
+	modules := append(archivetest.Modules(nil), members.Module(), ledger.Module(ledgertest.AnyIssuer{}, outbox.Guard), outbox.Module())
 	f := fixture{Log: statetest.New(t, modules...), t: t}
 	runner, leases := archivetest.New(t, f.Log).Jobs, make(chan *clusterv1.JobLease)
 	runner.Register(jobs.Kind{Name: "wait", Run: func(_ context.Context, run *jobs.Run) (any, error) {

@@ -12,12 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Schema is the migration that creates the tables of ACME.
-const Schema = 1180
-
-// SchemaALPN says that every controller can validate tls-alpn-01.
-const SchemaALPN = 9780
-
 // Lists in a column are separated by spaces. An authorization has no row while it is pending.
 const schema = `
 CREATE TABLE acme_directories (
@@ -111,11 +105,11 @@ func Module() state.Module {
 			state.Redate("acme_keys", "create_ms", "expire_ms"),
 			state.Redate("acme_orders", "create_ms", "delete_ms"),
 		},
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "the ACME server (csm acme)"},
-			{Number: SchemaALPN, Opens: "the ACME challenge tls-alpn-01"}},
+		Migrations: []state.Migration{{Number: 1180, SQL: schema},
+			{Number: 9780}},
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, Schema, directorySet, setDirectory)
-			stored.Handle(r, Schema, directoryDeleted, stored.Deleter[*clusterv1.DeleteAcmeDirectory](Directories))
+			stored.Handle(r, directorySet, setDirectory)
+			stored.Handle(r, directoryDeleted, stored.Deleter[*clusterv1.DeleteAcmeDirectory](Directories))
 			state.Handle(r, createKey)
 			state.Handle(r, deleteKey)
 			state.Handle(r, createAccount)

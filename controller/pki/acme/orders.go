@@ -211,7 +211,7 @@ func decideAuthorization(a *state.Apply, c *clusterv1.DecideAcmeAuthorization) (
 // ID. The order is then kept until the certificate expires.
 func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	account, ours := strings.CutPrefix(a.Envelope.GetActor(), ActorPrefix)
-	if !ours || !a.InForce(Schema) {
+	if !ours {
 		return nil
 	}
 	n, err := state.Affected(a.Exec(`UPDATE acme_orders SET certificate = ?1, delete_ms = ?2

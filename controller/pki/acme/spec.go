@@ -27,7 +27,7 @@ type Spec struct {
 	// Open lets clients register without a binding key.
 	Open       bool     `json:"open,omitempty"`
 	Challenges []string `json:"challenges"`
-	// Validity replaces the default of a built-in template. It is zero in a directory that an earlier release created.
+	// Validity replaces the default of a built-in template. It is zero in a directory that was stored without it.
 	Validity time.Duration `json:"validity,omitempty"`
 	Access
 }

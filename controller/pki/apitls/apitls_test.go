@@ -20,6 +20,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -156,7 +157,7 @@ func TestABadFileLeavesThePreviousCertificate(t *testing.T) {
 
 func TestAnIssuedCertificateIsReplacedOnlyWhenDue(t *testing.T) {
 	ctx := t.Context()
-	log := statetest.New(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}))
+	log := statetest.New(t, keyring.Module(), authority.Module(), orders.Module(), ledger.Module(authority.Issuers{}))
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	must(t, err)
 	keys := keyring.New(log.Store, log, kek, "csm1")

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -25,16 +23,5 @@ func TestAnIssuerWithoutAddressesHasOneListWithAllRevocations(t *testing.T) {
 	w.revoke(t, i, 1001)
 	if got := serials(t, w.list(t, i)); i.Lists() != 1 || !slices.Equal(got, []int64{1001}) {
 		t.Errorf("%d lists, the first with %v", i.Lists(), got)
-	}
-}
-
-func TestACompromisedKeyIsReportedUntilTheUpgradeBlocksIt(t *testing.T) {
-	t.Parallel()
-	unfinalized := statetest.Released(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}))
-	for want, w := range []*world{newWorld(t), newWorldOn(t, unfinalized, options())} {
-		w.revoke(t, w.issuer(t, w.root(t), "eu"), 5)
-		if got, err := w.UnblockedKeys(ctx); err != nil || got != want {
-			t.Errorf("%d unblocked keys, want %d: %v", got, want, err)
-		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -75,7 +76,7 @@ func options() authority.Options {
 func newWorldAt(t testing.TB, start time.Time, o authority.Options, more ...state.Module) *world {
 	t.Helper()
 	l := statetest.NewAt(t, start,
-		append([]state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{})}, more...)...)
+		append([]state.Module{keyring.Module(), authority.Module(), orders.Module(), ledger.Module(authority.Issuers{})}, more...)...)
 	return newWorldOn(t, l, o)
 }
 

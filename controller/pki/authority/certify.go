@@ -18,10 +18,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// schemaCertified is the schema number from which CAs can sign other CAs. An older controller would refuse to install a
-// certificate that is already in the ledger.
-const schemaCertified = 330
-
 // CertifiedCA is another CA's certificate that one of our CAs signed.
 type CertifiedCA struct {
 	// Name is the certificate's name in the ledger.
@@ -54,11 +50,6 @@ func (s *Authorities) CheckCertify(ctx context.Context, authority string, c Cert
 // Certify signs the certificate of another CA, and returns it once it is recorded.
 func (s *Authorities) Certify(ctx context.Context, authority string, c Certification) (*CertifiedCA, error) {
 	p, err := s.planCertify(ctx, authority, c)
-	if err != nil {
-		return nil, err
-	}
-	err = s.requireSchema(ctx, schemaCertified,
-		state.NotUpgraded("CAs sign other CAs when the upgrade is finalized"))
 	if err != nil {
 		return nil, err
 	}
@@ -234,9 +225,6 @@ func certifyCA(a *state.Apply, c *clusterv1.CertifyCA) (*clusterv1.CertifiedCA, 
 // isInLedger reports whether an issuer's certificate is already in the ledger, because another authority signed it or
 // also uses it. It refuses a revoked certificate, unless the issuer is external.
 func isInLedger(a *state.Apply, i *clusterv1.IssuerRecord, external bool) (bool, error) {
-	if !a.InForce(schemaCertified) && !(external && a.InForce(ledger.SerialsPerIssuer)) {
-		return false, nil
-	}
 	sum := certificate.Fingerprint(i.Certificate)
 	held, err := ledger.Holds(a, sum[:])
 	if err != nil || !held || external {

@@ -73,7 +73,7 @@ func (s *Authorities) CreateRoot(ctx context.Context, tenant, id string, o Creat
 	if err := s.CheckCreate(ctx, tenant, id, o.Algorithm); err != nil {
 		return nil, err
 	}
-	if err := s.CheckSecondKey(ctx, o); err != nil {
+	if err := s.CheckSecondKey(o); err != nil {
 		return nil, err
 	}
 	name := resource.Authority(tenant, id)
@@ -134,11 +134,7 @@ func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, s
 	} else {
 		tmpl.MaxPathLen = max(o.Levels, 1)
 	}
-	signatures, err := s.chooseSignatures(ctx, o)
-	if err != nil {
-		return nil, err
-	}
-	if signatures == HybridSignatures {
+	if chooseSignatures(o) == HybridSignatures {
 		named, err := s.newSecondKey(ctx, rec.Key, key, o.SecondKey)
 		if err != nil {
 			return nil, err

@@ -12,9 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// schemaCRLFloors is the schema number from which an imported CA's lists can continue above any previous number.
-const schemaCRLFloors = 830
-
 const crlFloors = `
 CREATE TABLE crl_floors (
   issuer TEXT PRIMARY KEY,
@@ -35,18 +32,13 @@ func needsFloor(list *x509.RevocationList) bool {
 }
 
 // checkListNumber refuses an imported list if CSM cannot continue with higher numbers.
-func (s *Authorities) checkListNumber(ctx context.Context, list *x509.RevocationList) error {
-	if !needsFloor(list) {
-		return nil
-	}
-	if list.Number.Cmp(highestFloor) > 0 {
+func checkListNumber(list *x509.RevocationList) error {
+	if list.Number != nil && list.Number.Cmp(highestFloor) > 0 {
 		return fault.New(fault.Invalid, "bad-crl", "the revocation list has the number 0x%X, which leaves no room for higher ones",
 			list.Number).
 			Do("create another authority with `csm ca create`, and move the cluster to it: `csm rotation plan --to NEW`")
 	}
-	return s.requireSchema(ctx, schemaCRLFloors, state.NotUpgraded(
-		"the revocation list has the number %d; CSM can continue above it when the upgrade is finalized", list.Number).
-		Do(state.NotFinalized+"; then import the CA"))
+	return nil
 }
 
 func raiseCRLNumber(a *state.Apply, c *clusterv1.RaiseCRLNumber) (*clusterv1.Empty, error) {

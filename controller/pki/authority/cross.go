@@ -15,9 +15,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// CrossCertificates is the schema number from which an authority stores cross-certificates from other CAs.
-const CrossCertificates = 331
-
 const crossCertificates = `
 CREATE TABLE cross_certificates (
   authority TEXT NOT NULL,
@@ -144,13 +141,6 @@ func (s *Authorities) Cross(ctx context.Context, name string) ([]CrossCertificat
 }
 
 func readCross(ctx context.Context, q state.Querier, where string, args ...any) ([]CrossCertificate, error) {
-	served := "serve_time, serve_index"
-	if inForce, err := state.InForce(ctx, q, schemaServedCross); err != nil {
-		return nil, err
-	} else if !inForce {
-		served = "0, 0"
-	}
-
 	return state.Collect(ctx, q, func(row state.Scanner) (x CrossCertificate, err error) {
 		var authority string
 		var sum, pem []byte
@@ -162,7 +152,8 @@ func readCross(ctx context.Context, q state.Querier, where string, args ...any) 
 		x.Name, x.ServeTime = crossName(authority, sum), state.Time(servedMs)
 		x.Chain, err = certificate.DecodePEM(pem)
 		return x, err
-	}, `SELECT authority, sha256, chain, create_time, revision, `+served+` FROM cross_certificates WHERE `+where+` ORDER BY 1, 2`, args...)
+	}, `SELECT authority, sha256, chain, create_time, revision, serve_time, serve_index FROM cross_certificates
+		WHERE `+where+` ORDER BY 1, 2`, args...)
 }
 
 func addCross(a *state.Apply, c *clusterv1.AddCrossCertificate) (*clusterv1.Empty, error) {

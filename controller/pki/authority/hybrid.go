@@ -8,7 +8,6 @@ import (
 	"crypto/x509/pkix"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -18,12 +17,6 @@ import (
 // A hybrid authority signs everything twice: with the issuer's classical key, which every TLS stack verifies, and with
 // a post-quantum key (package certificate, alternative.go). Its issuers name that second key in their certificates.
 // Only OCSP signers, and leaves whose template says so, lack the second signature.
-
-// Hybrid is the schema number from which issuers may have a second key. An older controller would sign without it.
-const Hybrid = 310
-
-// schemaSecondKeyChoice is the schema number from which a root's second key may be ML-DSA-87.
-const schemaSecondKeyChoice = 1011
 
 // defaultSecondKey is the default algorithm of second keys. It is at least as strong as P-384, and small enough for
 // links between Cassandra nodes.
@@ -90,9 +83,6 @@ func (s *Authorities) signingKeys(ctx context.Context, i *Issuer, tmpl *x509.Cer
 // newSecondKey generates the second key of a new issuer and returns the extension that names it. An empty alg selects
 // the default.
 func (s *Authorities) newSecondKey(ctx context.Context, first string, k keySpec, alg algorithm.Key) (pkix.Extension, error) {
-	if err := s.requireHybrid(ctx); err != nil {
-		return pkix.Extension{}, err
-	}
 	k.algorithm = cmp.Or(alg, defaultSecondKey)
 	info, err := s.createKey(ctx, secondKeyName(first), k)
 	if err != nil && k.protection != "" {
@@ -108,7 +98,7 @@ func (s *Authorities) newSecondKey(ctx context.Context, first string, k keySpec,
 // CheckSecondKey refuses a second key for a new root that cannot work.
 // A node sends its leaf and the issuing CA, but not the root. With ML-DSA-87 in the root, that chain fits into
 // keystore.MaxSentChain if the issuing CA keeps ML-DSA-65 and the classical keys are not RSA.
-func (s *Authorities) CheckSecondKey(ctx context.Context, o CreateOptions) error {
+func (s *Authorities) CheckSecondKey(o CreateOptions) error {
 	if o.SecondKey == "" {
 		return nil
 	}
@@ -126,47 +116,15 @@ func (s *Authorities) CheckSecondKey(ctx context.Context, o CreateOptions) error
 		return fault.New(fault.Refused, "chain-too-large", "with %s and %s, a node's chain would exceed %d bytes", alg, o.SecondKey,
 			keystore.MaxSentChain).Do("use P-384 or P-521, or keep %s", defaultSecondKey)
 	}
-	return s.requireSchema(ctx, schemaSecondKeyChoice, state.NotUpgraded("a root can use %s when the upgrade is finalized", o.SecondKey))
+	return nil
 }
 
-// chooseSignatures returns the signatures for a new authority: as requested, or else the default. The default is
-// classical until the upgrade is finalized.
-func (s *Authorities) chooseSignatures(ctx context.Context, o CreateOptions) (Signatures, error) {
+// chooseSignatures returns the signatures for a new authority: as requested, or else the default.
+func chooseSignatures(o CreateOptions) Signatures {
 	if o.SecondKey != "" {
-		return HybridSignatures, nil
+		return HybridSignatures
 	}
-	if o.Signatures != "" || DefaultSignatures(o.KeyProtection) == ClassicalSignatures {
-		return cmp.Or(o.Signatures, ClassicalSignatures), nil
-	}
-	known, err := s.inForce(ctx, Hybrid)
-	if err != nil || !known {
-		return ClassicalSignatures, err
-	}
-	return HybridSignatures, nil
-}
-
-func (s *Authorities) inForce(ctx context.Context, number int) (known bool, err error) {
-	err = s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		known, err = state.InForce(ctx, q, number)
-		return err
-	})
-	return known, err
-}
-
-// requireHybrid returns an error until the upgrade is finalized, so that no controller of an older release can return.
-func (s *Authorities) requireHybrid(ctx context.Context) error {
-	return s.requireSchema(ctx, Hybrid,
-		state.NotUpgraded("hybrid authorities can be created when the upgrade is finalized").
-			Do(state.NotFinalized+"; or create the authority with `--signatures classical`"))
-}
-
-// requireSchema returns refusal unless the schema number is in force.
-func (s *Authorities) requireSchema(ctx context.Context, number int, refusal error) error {
-	known, err := s.inForce(ctx, number)
-	if err == nil && !known {
-		err = refusal
-	}
-	return err
+	return cmp.Or(o.Signatures, DefaultSignatures(o.KeyProtection))
 }
 
 // verifySecondSignature verifies the second signature of a CA certificate or list, if its issuer has a second key.

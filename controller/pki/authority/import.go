@@ -146,7 +146,7 @@ func (s *Authorities) planImport(ctx context.Context, name string, in Import) (*
 	if err := s.checkImported(chain, in.Key.Public()); err != nil {
 		return nil, err
 	}
-	if err := s.checkRevoked(ctx, chain[0], in.Revoked); err != nil {
+	if err := checkRevoked(chain[0], in.Revoked); err != nil {
 		return nil, err
 	}
 	a, err := s.Get(ctx, name)
@@ -207,8 +207,8 @@ func (a *Authority) checkAcceptsImport(p *installation) error {
 	return nil
 }
 
-// checkRevoked refuses a list that ca did not sign, a delta list, and one that CSM cannot continue yet.
-func (s *Authorities) checkRevoked(ctx context.Context, ca *x509.Certificate, list *x509.RevocationList) error {
+// checkRevoked refuses a list that ca did not sign, a delta list, and one that CSM cannot continue.
+func checkRevoked(ca *x509.Certificate, list *x509.RevocationList) error {
 	if list == nil {
 		return nil
 	}
@@ -222,15 +222,7 @@ func (s *Authorities) checkRevoked(ctx context.Context, ca *x509.Certificate, li
 				Do("give the complete list")
 		}
 	}
-	known, err := s.inForce(ctx, ledger.Inheritance)
-	if err == nil && !known {
-		err = state.NotUpgraded("revocations can be taken over when the upgrade is finalized").
-			Do(state.NotFinalized + "; then import the CA")
-	}
-	if err != nil {
-		return err
-	}
-	return s.checkListNumber(ctx, list)
+	return checkListNumber(list)
 }
 
 // checkImported applies the rules for externally signed CAs to an imported CA, including an imported root.

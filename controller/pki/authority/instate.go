@@ -4,19 +4,12 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // InState reads an authority inside an open transaction, for handlers in Apply.
 func InState(ctx context.Context, q state.Querier, name string) (*Authority, error) {
-	read := readStored // controllers of earlier releases must reach the same decisions
-	if known, err := state.InForce(ctx, q, ledger.RevokedCAs); err != nil {
-		return nil, err
-	} else if known {
-		read = readAuthorities
-	}
-	list, err := read(ctx, q, `name = ?`, name)
+	list, err := readAuthorities(ctx, q, `name = ?`, name)
 	if err != nil {
 		return nil, err
 	}

@@ -27,19 +27,19 @@ func Module() state.Module {
 		Name: "authority",
 		Migrations: []state.Migration{
 			{Number: 300, SQL: schema},
-			{Number: NamedResponders, SQL: namedResponders, Opens: "the OCSP responder in certificates (`pki_ocsp`)"},
-			{Number: CrossCertificates, SQL: crossCertificates, Opens: "cross-certificates that other CAs signed"},
-			{Number: schemaCRLFloors, SQL: crlFloors, Opens: "import of a CA whose revocation lists have large numbers"},
-			{Number: VaultParents, SQL: vaultParents, Opens: "renewal of issuing CAs by the Vault that signed them"},
-			{Number: SchemaStandbyPeers, SQL: standbyPeers, Opens: "replacing a peer CA alone (csm rotation plan --internode)"},
+			{Number: 320, SQL: namedResponders},
+			{Number: 331, SQL: crossCertificates},
+			{Number: 830, SQL: crlFloors},
+			{Number: 860, SQL: vaultParents},
+			{Number: 9986, SQL: standbyPeers},
 		},
 		Alterations: []state.Alteration{
-			{Number: Hybrid, Opens: "hybrid CAs, with a post-quantum key beside the classical one"},
-			{Number: schemaCertified, Opens: "CAs that sign other CAs"},
-			{Number: schemaSecondKeyChoice, Opens: "hybrid roots with ML-DSA-87 (csm ca create --second-key)"},
-			{Number: SchemaPeers, Opens: "the protections nodes-only, jmx and post-quantum (csm cluster secure)"},
-			{Number: schemaUpdate, Opens: "changing a CA's display name (csm ca update)"},
-			{Number: schemaServedCross, SQL: servedCross, Opens: "cross-certificates that nodes send (csm ca install --cross --serve)"},
+			{Number: 310},
+			{Number: 330},
+			{Number: 1011},
+			{Number: 9930},
+			{Number: 9453},
+			{Number: 9940, SQL: servedCross},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, createAuthority)
@@ -143,7 +143,7 @@ func createIssuer(a *state.Apply, c *clusterv1.CreateIssuer) (*clusterv1.Empty, 
 	if err := insertIssuer(a, c.Authority, tenant, alg, c.Issuer, Active); err != nil {
 		return nil, err
 	}
-	if c.Standby && a.InForce(SchemaStandbyPeers) {
+	if c.Standby {
 		err = SetStandby(a, c.Issuer.Name, true)
 	}
 	return &clusterv1.Empty{}, err
@@ -258,7 +258,7 @@ func (Issuers) CheckIssuer(a *state.Apply, c *clusterv1.RecordCertificate) error
 		if errors.Is(err, sql.ErrNoRows) {
 			return "", nil
 		}
-		if err == nil && a.InForce(ledger.RevokedCAs) {
+		if err == nil {
 			if signs, err := signsInState(a, c.Issuer); err != nil || !signs {
 				return Revoked, err
 			}

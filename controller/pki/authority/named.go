@@ -9,9 +9,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// NamedResponders is the schema number from which issuers can name the OCSP responder in certificates.
-const NamedResponders = 320
-
 const namedResponders = `
 CREATE TABLE named_responders (
   public_id TEXT PRIMARY KEY
@@ -46,14 +43,8 @@ func (s *Authorities) proposeResponder(ctx context.Context, p state.Proposal) er
 	if !s.options.NameResponder || len(i.GetBaseUrls()) == 0 {
 		return nil
 	}
-	err := s.requireSchema(ctx, NamedResponders,
-		state.NotUpgraded("certificates can name the OCSP responder when the upgrade is finalized").
-			Do(state.NotFinalized+"; or take pki_ocsp out of controller.yaml"))
-	if err != nil {
-		return err
-	}
 	// Do not use the request's idempotency key: a repeated request generates another key, with another public ID.
-	_, err = s.log.Propose(ctx,
+	_, err := s.log.Propose(ctx,
 		state.Proposal{ID: rand.Text(), Actor: p.Actor, Tenant: p.Tenant, Reason: "its certificates name the OCSP responder",
 			Command: &clusterv1.NameResponder{PublicId: i.PublicId}})
 	return err

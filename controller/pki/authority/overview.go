@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -66,15 +65,6 @@ func (s *Authorities) Active(ctx context.Context) (out []Issuer, err error) {
 		return err
 	})
 	return out, err
-}
-
-// UnblockedKeys counts the keys that were revoked as compromised and still get certificates, because the upgrade is not finalized.
-func (s *Authorities) UnblockedKeys(ctx context.Context) (n int, err error) {
-	err = s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		n, err = ledger.UnblockedKeys(ctx, q)
-		return err
-	})
-	return n, err
 }
 
 // Names returns the full names of all authorities, sorted.

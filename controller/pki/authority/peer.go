@@ -21,9 +21,6 @@ import (
 // company's root too. Its Parent is the root that it stands for: it is trusted, withdrawn and revoked with that root.
 const Peer Kind = "peer"
 
-// SchemaPeers is the schema number that introduces peer CAs.
-const SchemaPeers = 9930
-
 // IsAnchor reports whether chains end at this issuer.
 func (i *Issuer) IsAnchor() bool { return i.Kind == Root || i.Kind == Peer }
 
@@ -89,7 +86,7 @@ func (s *Authorities) CreatePeer(ctx context.Context, name, rootName, cluster, r
 	return s.createPeer(ctx, name, rootName, cluster, region, false)
 }
 
-// CreateStandbyPeer is like CreatePeer, but the CA signs for no store until a rotation calls SetStandby. It needs SchemaStandbyPeers.
+// CreateStandbyPeer is like CreatePeer, but the CA signs for no store until a rotation calls SetStandby.
 func (s *Authorities) CreateStandbyPeer(ctx context.Context, name, rootName, cluster, region string) error {
 	return s.createPeer(ctx, name, rootName, cluster, region, true)
 }

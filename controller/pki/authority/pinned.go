@@ -16,16 +16,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// SchemaSigners is the migration that creates the table of signers, which package orders owns.
-const SchemaSigners = 10010
-
 // refusePinned keeps keys out of an authority that has a signer. HasNoKey cannot tell: it is also true after an interrupted install.
 func (s *Authorities) refusePinned(ctx context.Context, name string) error {
 	return s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		if in, err := state.InForce(ctx, q, SchemaSigners); !in {
-			return err
-		}
-
 		pinned, err := state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM signers WHERE name = ?`, name).Scan(new(int)))
 		if err != nil || !pinned {
 			return err

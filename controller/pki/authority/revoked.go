@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// The state Revoked is derived from the ledger and never stored, so it also holds for the revocations of earlier releases.
+// The state Revoked is derived from the ledger and never stored.
 
 // stoppingCertificates joins each issuer i with the CA certificates c of its key whose revocation can stop it.
 //

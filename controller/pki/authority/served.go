@@ -17,8 +17,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const schemaServedCross = 9940
-
 const servedCross = `
 ALTER TABLE cross_certificates ADD COLUMN serve_time INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE cross_certificates ADD COLUMN serve_index INTEGER NOT NULL DEFAULT 0;
@@ -89,10 +87,6 @@ func (x CrossCertificate) End() time.Time {
 
 // ReadServed returns the cross-certificates that were chosen for nodes, the latest choice first. The authority "" selects all.
 func ReadServed(ctx context.Context, q state.Querier, authority string) ([]CrossCertificate, error) {
-	if inForce, err := state.InForce(ctx, q, schemaServedCross); !inForce {
-		return nil, err
-	}
-
 	all, err := readCross(ctx, q, `serve_index > 0 AND ?1 IN ('', authority)
 		AND authority IN (SELECT name FROM authorities WHERE state = 'active')`, authority)
 	if err != nil {

@@ -4,9 +4,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// SchemaStandbyPeers is the schema number that lets a rotation replace a peer CA alone.
-const SchemaStandbyPeers = 9986
-
 // standbyPeers lists the peer CAs that sign for no store: one whose rotation has not reached its leaves, or was rolled back.
 const standbyPeers = `CREATE TABLE standby_peers (name TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;`
 

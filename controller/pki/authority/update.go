@@ -9,8 +9,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const schemaUpdate = 9453
-
 // Updated is the audit event of Update.
 var Updated = events.Type{Name: "authority.update", Doc: "The display name of a CA changed."}
 

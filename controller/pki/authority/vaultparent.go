@@ -15,9 +15,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// VaultParents is the schema number from which the state records which of Vault's PKI engines signed an issuing CA.
-const VaultParents = 860
-
 const vaultParents = `
 CREATE TABLE vault_parents (
   issuer TEXT PRIMARY KEY,
@@ -47,7 +44,7 @@ func vaultParentOf(ctx context.Context, q state.Querier, issuer string) (parent 
 	return parent, err
 }
 
-// SetVaultParent records which PKI engine signed an issuing CA, for its renewal. It is refused until the upgrade is finalized.
+// SetVaultParent records which PKI engine signed an issuing CA, for its renewal.
 func (s *Authorities) SetVaultParent(ctx context.Context, issuer, parent, actor string) error {
 	defer s.Forget(resource.Parent(issuer))
 	return s.propose(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(issuer, "tenants"), Reason: "signed by " + parent,

@@ -113,7 +113,7 @@ func (r Root) checkNew(out *config.Problems) {
 	}
 }
 
-// CheckNewRoot refuses a plan from which no new root may be made. A root that an earlier release made from it can still sign.
+// CheckNewRoot refuses a plan from which no new root may be made. A root that was already made from it can still sign.
 func (p *Plan) CheckNewRoot() error { return p.notForNewRoot }
 
 func (k Keep) check(out *config.Problems) {

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -34,7 +35,8 @@ type world struct {
 
 func newWorld(t testing.TB, alg algorithm.Key, o issuance.Options, guards ...ledger.Guard) *world {
 	t.Helper()
-	w := &world{log: statetest.New(t, keyring.Module(), authority.Module(), rules.Module(), ledger.Module(authority.Issuers{}, guards...))}
+	w := &world{log: statetest.New(t, keyring.Module(), authority.Module(), orders.Module(), rules.Module(),
+		ledger.Module(authority.Issuers{}, guards...))}
 	ctx := context.Background()
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})
 	must(t, err)

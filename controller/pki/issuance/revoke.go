@@ -37,7 +37,6 @@ func (s *Issuance) Revoke(ctx context.Context, name string, reason ledger.Reason
 		return nil, err
 	}
 	tenant := resource.Segment(name, "tenants")
-	// Every release of the controller applies this command in the same way, so it works during an upgrade too.
 	r, err := state.Reply[*clusterv1.RevokedCertificate](ctx, s.log, state.Proposal{Actor: actor, Tenant: tenant,
 		Reason: reason.String(), ReasonIsDefault: true, Command: &clusterv1.RevokeCertificate{Name: name, Reason: uint32(reason)}})
 	if err != nil {

@@ -13,15 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// SchemaRules is the schema number from which tenants have templates and policies.
-const SchemaRules = 751
-
-// schemaRegions is the schema number from which every controller can read rules that name regions.
-const schemaRegions = 1331
-
-// schemaWildcards is the schema number from which every controller can read a template with names.wildcards.
-const schemaWildcards = 9740
-
 // A row of rulebooks covers all templates and policies of a tenant. Its revision is the index of the newest change.
 const schema = `
 CREATE TABLE rulebooks (
@@ -53,9 +44,8 @@ const (
 // Module registers the tables of rules and their command.
 func Module() state.Module {
 	return state.Module{Name: "rulebook",
-		Migrations: []state.Migration{{Number: SchemaRules, SQL: schema, Opens: "certificate templates and policies of tenants"}},
-		Alterations: []state.Alteration{{Number: schemaRegions, Opens: "templates and policies that differ by region"},
-			{Number: schemaWildcards, Opens: "templates that allow wildcards"}},
+		Migrations:  []state.Migration{{Number: 751, SQL: schema}},
+		Alterations: []state.Alteration{{Number: 1331}, {Number: 9740}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, setRules)
 		},

@@ -15,16 +15,12 @@ import (
 
 const allow = "rules: [{name: a, require: 'true', message: no}]"
 
-func TestRulesCanBeSetOnceEveryControllerKnowsThem(t *testing.T) {
-	ctx, log := context.Background(), statetest.Released(t, rules.Module())
+func TestTheFirstPolicyAppliesOnceItIsSet(t *testing.T) {
+	ctx, log := context.Background(), statetest.New(t, rules.Module())
 	r := rules.New(log.Store, log, log.Clock, issuance.Bases)
-	if _, err := r.Set(ctx, "default", rules.Policies, "a", allow, 0, "ada"); err == nil {
-		t.Fatal("a policy was set that an older controller would not know")
-	}
 	if b, err := r.For(ctx, "default"); err != nil || b.Revision != 0 {
 		t.Fatalf("%+v %v", b, err)
 	}
-	log.Upgrade(t)
 	if v, err := r.Set(ctx, "default", rules.Policies, "a", allow, 0, "ada"); err != nil || v != 1 {
 		t.Fatal(v, err)
 	}

@@ -168,25 +168,17 @@ const maxCost = 5 * policy.MaxCost
 // Set records the next version, which applies from then on. after is the newest version that the caller knows.
 func (r *Rulebooks) Set(ctx context.Context, tenant string, k Kind, name, text string, after uint32, actor string) (uint32, error) {
 	var grants []string
-	var byRegion bool
 	if k == Templates {
 		t, err := template.Compile(name, after+1, text, r.bases, nil)
 		if err != nil {
 			return 0, err
 		}
-		if t.Names.Wildcards != nil && !r.store.InForce(schemaWildcards) { // an earlier release refuses the key, even if it is false
-			return 0, state.NotUpgraded("a template can have names.wildcards once the upgrade is finalized")
-		}
-		grants, byRegion = t.Grants(), len(t.Replaces.Regions) > 0
+		grants = t.Grants()
 	}
 	noRules := false
 	if k == Policies {
 		p, err := policy.CompileStored(ctx, name, after+1, text)
 		noRules = err == nil && len(p.Rules()) == 0
-		byRegion = err == nil && p.Uses("region")
-	}
-	if byRegion && !r.store.InForce(schemaRegions) { // an earlier release could not read the version, and would stop issuing
-		return 0, state.NotUpgraded("a %s can name regions once the upgrade is finalized", k)
 	}
 	set, err := state.Reply[*clusterv1.RulesSet](ctx, r.log, state.Proposal{Actor: actor, Tenant: tenant,
 		Command: &clusterv1.SetRules{Tenant: tenant, Kind: string(k), Name: name, Text: text, After: after, Grants: grants,

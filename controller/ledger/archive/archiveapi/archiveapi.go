@@ -88,10 +88,6 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 }
 
 func (s service) maintain(ctx context.Context) error {
-	if !s.env.Store.InForce(archive.Schema) {
-		return nil
-	}
-
 	held, err := restored.IsHeld(ctx, s.env.Store)
 	if err == nil && !held {
 		err = s.archive.PruneHistory(ctx)

@@ -1,5 +1,5 @@
 // Package archivering keeps the archive's segments on Cassandra while the ledger is there, and moves audit events into
-// such segments. It owns the table segments, and the catalog's note of where a segment is.
+// such segments. It owns the table segments, and writes the catalog's note of where a segment is.
 //
 // An event leaves the state, and a segment changes its place, only by a command that follows the read-back of the copy.
 package archivering
@@ -20,8 +20,6 @@ type Direction func(context.Context, state.Querier) (bool, error)
 func Module(events archive.Source, toCassandra Direction) state.Module {
 	return state.Module{
 		Name: "archivering",
-		Alterations: []state.Alteration{{Number: archive.LedgerSchema, Opens: "audit events and the archive on Cassandra",
-			SQL: `ALTER TABLE archive_segments ADD COLUMN in_ledger INTEGER NOT NULL DEFAULT 0;`}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, func(a *state.Apply, c *clusterv1.CommitLedgerSegments) (*clusterv1.Empty, error) {
 				return &clusterv1.Empty{}, commit(a, c, events, toCassandra)

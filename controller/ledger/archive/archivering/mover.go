@@ -66,9 +66,6 @@ func (m Mover) due(ctx context.Context) (work, error) {
 func (m Mover) work(ctx context.Context, before time.Time) (work, error) {
 	return state.Read(ctx, m.Archive.State, func(ctx context.Context, q state.Querier) (w work, err error) {
 		w.before = before
-		if on, err := state.InForce(ctx, q, archive.LedgerSchema); err != nil || !on {
-			return w, err
-		}
 		if w.toCassandra, err = m.ToCassandra(ctx, q); err != nil {
 			return w, err
 		}

@@ -12,13 +12,14 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 )
 
 // Modules returns what a state with an archive needs, besides the modules of the sources.
 func Modules(sources []archive.Source, pruners ...archive.Pruner) []state.Module {
-	return []state.Module{keyring.Module(archive.CheckNoHold), jobs.Module(), archive.Module(sources, pruners...)}
+	return []state.Module{keyring.Module(archive.CheckNoHold), jobs.Module(), restriction.Module(), archive.Module(sources, pruners...)}
 }
 
 // Fixture is one controller's archive in a temporary folder, with a real keyring and job runner.

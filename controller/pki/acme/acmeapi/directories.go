@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/acme"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme/challenge"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -104,11 +102,8 @@ func (s *api) setDirectory(ctx context.Context, old acme.Directory, b AcmeDirect
 		return err
 	}
 	spec.Validity, spec.TLSPort = old.Validity, cmp.Or(b.TLSPort, old.TLSPort)
-	switch hasALPN := s.Env.Store.InForce(acme.SchemaALPN); {
-	case hasALPN && len(b.Challenges) == 0 && len(spec.Networks) > 0:
+	if len(b.Challenges) == 0 && len(spec.Networks) > 0 {
 		spec.Challenges = append(spec.Challenges, challenge.ALPN)
-	case !hasALPN && slices.Contains(spec.Challenges, challenge.ALPN):
-		return state.NotUpgraded("not every controller may know tls-alpn-01 yet")
 	}
 	if !spec.Within(old.Access) {
 		if err := rest.Authorize(ctx, allowNetwork, rest.SystemScope); fault.Is(err, fault.Refused) {

@@ -67,7 +67,7 @@ func (e *Endpoint) revoke(ctx context.Context, q *request) (response, error) {
 		actor += "certificate-key"
 	}
 	// A request that the certificate's key has signed proves its possession. The block comes first, so that a retry repeats it.
-	if q.account.ID == "" && in.Reason == ledger.KeyCompromise && e.Env.Store.InForce(ledger.BlocksByTenant) {
+	if q.account.ID == "" && in.Reason == ledger.KeyCompromise {
 		block := state.Proposal{Actor: actor, Tenant: c.Tenant, Command: &clusterv1.BlockKey{Certificate: c.Name}}
 		if _, err := e.Env.Log.Propose(ctx, block); err != nil {
 			return response{}, err

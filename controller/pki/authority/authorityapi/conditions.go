@@ -30,10 +30,9 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 		return nil, err
 	}
 
-	keys, err := d.Authorities.UnblockedKeys(ctx)
 	now := d.Env.Clock.Now()
 	return slices.Concat(revokedConditions(revoked), revocationConditions(ends, now), expiryConditions(ends, uses, now),
-		unblockedKeyConditions(keys), crossConditions(served, now)), err
+		crossConditions(served, now)), nil
 }
 
 var (

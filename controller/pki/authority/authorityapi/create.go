@@ -93,7 +93,7 @@ func (s *api) checkSigning(ctx context.Context, c creation) (authority.Signature
 		return "", fault.New(fault.Invalid, "bad-second-key", "only a root can choose its second key").Do("leave it out")
 	}
 	keys := authority.CreateOptions{Algorithm: c.Algorithm, Signatures: c.Signatures, SecondKey: c.SecondKey}
-	if err := s.Authorities.CheckSecondKey(ctx, keys); err != nil {
+	if err := s.Authorities.CheckSecondKey(keys); err != nil {
 		return "", err
 	}
 

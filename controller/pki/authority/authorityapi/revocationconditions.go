@@ -6,7 +6,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -27,9 +26,6 @@ var (
 		Doc: "A revocation list was not renewed in time. It is an error shortly before it expires."})
 	ocspLate = health.Define(health.Kind{Type: "ocsp-late", Scope: health.Anywhere, Severity: health.Warning,
 		Check: health.CheckControllers, Runbook: "revocation-late", Doc: "An OCSP signer was not renewed in time."})
-	keysNotBlocked = health.Define(health.Kind{Type: "keys-not-blocked", Scope: health.System,
-		Severity: health.Warning, Check: health.CheckControllers,
-		Doc: "Compromised keys can get new certificates until the upgrade is finalized."})
 )
 
 // revocationConditions report, at most once for each issuer, that this controller cannot publish revocations.
@@ -65,14 +61,4 @@ func revocationConditions(ends []revocation.End, now time.Time) (out []health.Co
 		out = append(out, c)
 	}
 	return out
-}
-
-// unblockedKeyConditions warn of compromised keys that are blocked only when the upgrade is finalized.
-func unblockedKeyConditions(keys int) []health.Condition {
-	if keys == 0 {
-		return nil
-	}
-	return []health.Condition{keysNotBlocked.On("system",
-		"keys that were revoked as compromised (%d) can get new certificates until the upgrade is finalized", keys).
-		Do(state.NotFinalized)}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -26,14 +25,6 @@ type Revocation struct {
 	Certificate Certificate `json:"certificate"`
 	Already     bool        `json:"already,omitempty" doc:"it was revoked before: the time stays, and the graver reason counts"`
 	Notice      string      `json:"notice" doc:"what a revocation does not do"`
-}
-
-// unblockedKeyWarning tells that a compromised key can still get certificates; it is empty if the key is blocked.
-func (s *api) unblockedKeyWarning(reason ledger.Reason, template string) string {
-	if !reason.Compromises(template) || s.Env.Store.InForce(ledger.BlockedKeys) {
-		return ""
-	}
-	return "WARNING: the compromised key can get new certificates until the upgrade is finalized: " + state.NotFinalized + ". "
 }
 
 // withoutBodies lets a revocation work while Cassandra or the tenant's regions are down.
@@ -84,7 +75,6 @@ func (s *api) revoking() {
 				return nil, err
 			}
 			out.Certificate = c.Body
-			out.Notice = s.unblockedKeyWarning(reason, c.Body.Template) + out.Notice
 			if issuer, err := s.Authorities.Issuer(ctx, c.Body.Issuer); err == nil && issuer.External() && c.Body.Node != "" {
 				out.Notice = "Another CA signed it. CSM asks that CA to revoke it, and `csm status` says if it could not. The node orders another."
 			}

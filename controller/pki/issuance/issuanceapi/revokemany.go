@@ -50,10 +50,6 @@ func (s *api) revokingMany() {
 			if err != nil {
 				return nil, err
 			}
-			if !s.Env.Store.InForce(ledger.BlockedKeys) {
-				return nil, state.NotUpgraded("bulk revocation works when the upgrade is finalized; nothing was revoked").
-					Do("revoke each certificate by its fingerprint now (`csm certificate list`), or " + state.NotFinalized)
-			}
 			ctx = withoutBodies(ctx) // the selection needs no names
 			out := RevokedMany{Notice: issuance.RevocationNote}
 			if in.ValidateOnly {

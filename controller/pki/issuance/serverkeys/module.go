@@ -14,9 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Offers is the schema number from which controllers can generate keys for users.
-const Offers = 760
-
 // Offered is a resource that changes whenever a key is offered.
 const Offered = "system/offeredKeys"
 
@@ -45,7 +42,7 @@ CREATE INDEX offered_keys_present ON offered_keys (tenant, expire_time) WHERE se
 func Module() state.Module {
 	return state.Module{Name: "handout",
 		Redate:     []string{state.Redate("offered_keys", "create_time", "expire_time")},
-		Migrations: []state.Migration{{Number: Offers, SQL: schema, Opens: "private keys that a controller makes and hands out once"}},
+		Migrations: []state.Migration{{Number: 760, SQL: schema}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, offerKey)
 			state.Handle(r, takeKey)

@@ -64,8 +64,7 @@ func Compile(ctx context.Context, name string, version uint32, text string, exis
 	return compile(ctx, config.Text[parsedDocument], name, version, text, exists)
 }
 
-// CompileStored compiles a policy that an earlier release may have accepted. It skips the checks that the first release
-// with policies lacked.
+// CompileStored compiles a stored policy. It skips the checks that only a new policy must pass.
 func CompileStored(ctx context.Context, name string, version uint32, text string) (*Policy, error) {
 	return compile(ctx, config.Stored[parsedDocument], name, version, text, nil)
 }

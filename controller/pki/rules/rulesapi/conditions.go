@@ -15,7 +15,7 @@ var (
 		Severity: health.Warning, Check: health.CheckRules, Doc: "A stored template may not do what its text says."})
 )
 
-// diagnose reports the policies and templates that an earlier release accepted, and that may not do what their text says.
+// diagnose reports the stored policies and templates that would be refused now, and that may not do what their text says.
 func (d Deps) diagnose(ctx context.Context) (out []health.Condition, err error) {
 	misread := map[rules.Kind]*health.Kind{rules.Policies: policyMisread, rules.Templates: templateMisread}
 	for _, kind := range []rules.Kind{rules.Policies, rules.Templates} {

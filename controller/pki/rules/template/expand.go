@@ -100,7 +100,7 @@ func (t *Template) Grants() (out []string) {
 }
 
 // KeepGrants makes a stored template give a node exactly the grants that were stored with it, one per line, because
-// Apply accepts no others. They can differ from the text: an earlier release stored "cn 34" for "common_name: 0042".
+// Apply accepts no others. They can differ from the text: a stored version may have "cn 34" for "common_name: 0042".
 // The error describes such a difference.
 func (t *Template) KeepGrants(stored string) error {
 	if stored == strings.Join(t.Grants(), "\n") {

@@ -35,8 +35,7 @@ func Compile(name string, version uint32, text string, bases Bases, exists polic
 	return compile(config.Text[parsedDocument], name, version, text, bases, exists)
 }
 
-// CompileStored compiles a template that an earlier release may have accepted. It skips the checks that the first
-// release with templates lacked.
+// CompileStored compiles a stored template. It skips the checks that only a new template must pass.
 func CompileStored(name string, version uint32, text string, bases Bases) (*Template, error) {
 	return compile(config.Stored[parsedDocument], name, version, text, bases, nil)
 }
