@@ -145,10 +145,6 @@ func (l loader) addLedger(ctx context.Context) error {
 }
 
 func (l loader) addKeyAges(ctx context.Context) error {
-	if known, err := state.InForce(ctx, l.tx, ledger.KeyAges); err != nil || !known {
-		return err
-	}
-
 	var since int64
 	query := `SELECT c.tenant, c.sha256, ` + ledger.KeySinceSQL + ` FROM certificates c WHERE +c.key_sha256 <> x'' AND c.sha256 IN ` + l.sums
 	return l.each(ctx, query, []any{&since}, func(e *entry) error {

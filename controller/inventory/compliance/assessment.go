@@ -48,7 +48,7 @@ func CountOpenIn(a Assessment, listed []RiskFinding) map[string]int {
 		}
 	}
 	for _, r := range a.Rules {
-		if r.UnlistedByLevel == nil && r.Unlisted > 0 { // recorded by an earlier release
+		if r.UnlistedByLevel == nil && r.Unlisted > 0 { // an older record has only the total
 			counts[r.Severity] += r.Unlisted
 		}
 		for level, n := range r.UnlistedByLevel {

@@ -74,9 +74,6 @@ func attestControl(a *state.Apply, c *clusterv1.AttestControl) error {
 }
 
 func deleteAttestations(a *state.Apply, profile string) error {
-	if !a.InForce(SchemaAttestations) {
-		return nil
-	}
 	_, err := a.Exec(`DELETE FROM compliance_attestations WHERE tenant = ? AND profile = ?`,
 		events.TenantOf(profile), resource.Last(profile))
 	return err

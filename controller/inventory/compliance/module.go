@@ -7,12 +7,6 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Schema is the migration from which on tenants are assessed.
-const Schema = 1010
-
-// SchemaAttestations is the migration that adds attestations, closing findings, and the wording of rules as problems.
-const SchemaAttestations = 9640
-
 // In compliance_runs, started_ms belongs to the newest assessment that stored a part, and finished_ms is the start of the
 // newest one that stored all parts. In compliance_settings, stopped_by names the remediation that failed.
 const schema = `
@@ -67,13 +61,10 @@ func Module() state.Module {
 			state.Redate("compliance_runs", "started_ms"),
 			state.Redate("compliance_runs", "finished_ms"),
 		},
-		Migrations: []state.Migration{{Number: Schema, SQL: schema,
-			Opens: "compliance assessments, findings and remediation (csm compliance, csm compliance finding)"},
-			{Number: SchemaAttestations, SQL: attestationTable,
-				Opens: "attesting controls, closing findings, and the key problem in compliance rules"}},
+		Migrations: []state.Migration{{Number: 1010, SQL: schema}, {Number: 9640, SQL: attestationTable}},
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, Schema, events.Type{}, setProfile)
-			stored.Handle(r, Schema, events.Type{}, stored.Deleter[*clusterv1.DeleteComplianceProfile](Profiles))
+			stored.Handle(r, events.Type{}, setProfile)
+			stored.Handle(r, events.Type{}, stored.Deleter[*clusterv1.DeleteComplianceProfile](Profiles))
 			state.Handle(r, setSettings)
 			state.Handle(r, recordAssessment)
 			state.Handle(r, assignFinding)
@@ -81,8 +72,8 @@ func Module() state.Module {
 			state.Handle(r, startRemediation)
 			state.Handle(r, updateRemediation)
 			state.Handle(r, resumeRemediation)
-			stored.Handle(r, SchemaAttestations, eventAttest, attestControl)
-			stored.Handle(r, SchemaAttestations, eventClose, closeFinding)
+			stored.Handle(r, eventAttest, attestControl)
+			stored.Handle(r, eventClose, closeFinding)
 		},
 		TenantData: []state.TenantData{{Readable: "Compliance settings, results, findings and remediations",
 			Tables: `compliance_settings.tenant compliance_runs.tenant compliance_results.tenant compliance_findings.tenant

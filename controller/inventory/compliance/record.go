@@ -221,11 +221,8 @@ func announce(a *state.Apply, t events.Type, tenant, rule, what string, all []Ri
 	}
 	for _, f := range all {
 		e := f.event(t)
-		e.Message = fmt.Sprintf("%s: %s (%s)", what, f.Title, f.Label)
-		if a.InForce(SchemaAttestations) {
-			if e.Message = fmt.Sprintf("%s (%s)", f.Problem, f.Label); t != eventOpen {
-				e.Message = what + ": " + e.Message
-			}
+		if e.Message = fmt.Sprintf("%s (%s)", f.Problem, f.Label); t != eventOpen {
+			e.Message = what + ": " + e.Message
 		}
 		record(e, f.Risk)
 	}

@@ -55,8 +55,6 @@ type Kind struct {
 	Permission string
 	// Columns names the stored expiries that the kind shows, as table.column.
 	Columns string
-	// Schema must be in force before the kind is read. It is needed only for a column that an alteration adds.
-	Schema int
 	// Query selects the resource, a label, the start, the expiry, the last use or 0, and the owners, one in each line.
 	// Times are in milliseconds, and the table "at" has the present one in its column "now".
 	Query string
@@ -94,7 +92,7 @@ type Catalog struct {
 // Items returns the items of the kinds that include accepts. If a kind fails, it still returns the others.
 func (c *Catalog) Items(ctx context.Context, include func(Kind) bool) (all []ExpiringItem, failed error) {
 	for _, k := range Kinds {
-		if !include(k) || k.Schema != 0 && !c.Env.Store.InForce(k.Schema) {
+		if !include(k) {
 			continue
 		}
 		items, err := c.itemsOf(ctx, k)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -122,7 +121,7 @@ var credentialKinds = []Kind{
 	{Name: "acme-key", Permission: "acmeKey:list", Columns: "acme_keys.expire_ms", RenewedBy: ByNone,
 		Query: `SELECT directory || '/acmeKeys/' || id, 'ACME key ' || id, create_ms, expire_ms, 0, actor
 		FROM at, acme_keys WHERE expire_ms > now`},
-	{Name: "role-binding", Permission: "roleBinding:list", Columns: "role_bindings.expire_time", Schema: access.SchemaExpiry,
+	{Name: "role-binding", Permission: "roleBinding:list", Columns: "role_bindings.expire_time",
 		Alert: health.Info, read: (*Catalog).bindings},
 }
 

@@ -38,9 +38,6 @@ const day = 24 * time.Hour
 // system is the resource of the series that count the events of all tenants and of the system itself.
 const system = "system"
 
-// From schemaForecasts on, rates are sampled and forecasts are scored.
-const schemaForecasts = 1030
-
 // forecast_intervals lists the intervals that were measured. In those, a rate without a row in forecast_samples was
 // zero. All other intervals are gaps. In forecast_renewals, warned_ms and baseline_ms are the start of the current
 // warning, or 0 without one. failed is NULL until the renewal has ended.
@@ -79,8 +76,7 @@ func Module() state.Module {
 			`DELETE FROM forecast_intervals WHERE start_ms > ?1`,
 			`DELETE FROM forecast_samples WHERE start_ms > ?1`,
 		},
-		Migrations: []state.Migration{{Number: schemaForecasts, SQL: schema,
-			Opens: "anomaly detection, trends and the track record of forecasts (csm inventory forecast)"}},
+		Migrations: []state.Migration{{Number: 1030, SQL: schema}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyRates)
 			state.Handle(r, applyForecasts)

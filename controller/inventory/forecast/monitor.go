@@ -81,9 +81,6 @@ type Monitor struct {
 
 // Sample records the next interval if it has ended.
 func (m *Monitor) Sample(ctx context.Context) error {
-	if !m.Store.InForce(schemaForecasts) {
-		return nil
-	}
 	if m.Clock.Since(m.lastRun) > Interval {
 		m.runningSince = m.Clock.Now()
 	}

@@ -24,9 +24,6 @@ const (
 // Track stores the current forecasts, and has those scored whose renewal has ended. The leader calls it. It proposes
 // nothing if nothing has changed.
 func (f *Forecaster) Track(ctx context.Context) error {
-	if !f.Store.InForce(schemaForecasts) {
-		return nil
-	}
 	renewals, err := f.Renewals(ctx, Everything, Horizon)
 	if err != nil {
 		return err

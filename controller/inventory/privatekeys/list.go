@@ -27,16 +27,12 @@ func List(ctx context.Context, q state.Querier) ([]PrivateKey, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the key-encryption keys: %w", err)
 	}
-	sealsAuditKeys, err := state.InForce(ctx, q, state.SealedCredentials)
-	if err != nil {
-		return nil, fmt.Errorf("read the schema: %w", err)
-	}
 	others, err := countKeys(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 
-	all := slices.Concat(ofIssuers(issuers), unused, ofControllers(keks, sealsAuditKeys), others)
+	all := slices.Concat(ofIssuers(issuers), unused, ofControllers(keks), others)
 	for i := range all {
 		all[i].Reason = reason(all[i])
 	}
@@ -118,12 +114,7 @@ func unusedKeys(ctx context.Context, q state.Querier, issuers []authority.Issuer
 	return out, nil
 }
 
-func ofControllers(keks []keyring.KEKStatus, sealsAuditKeys bool) (out []PrivateKey) {
-	auditKeys := File
-	if sealsAuditKeys {
-		auditKeys = Sealed
-	}
-
+func ofControllers(keks []keyring.KEKStatus) (out []PrivateKey) {
 	for _, kek := range keks {
 		if kek.Name == keyring.RecoveryRecipient {
 			continue
@@ -133,7 +124,7 @@ func ofControllers(keks []keyring.KEKStatus, sealsAuditKeys bool) (out []Private
 		out = append(out,
 			PrivateKey{Owner: owner, Purpose: KeyEncryption, Place: placeOfKEK(kek.Seals), Count: 1, Detail: describeSeals(kek.Seals)},
 			PrivateKey{Owner: owner, Purpose: Controller, Place: File, Count: 1, Detail: "data_dir/identity"},
-			PrivateKey{Owner: owner, Purpose: AuditWitness, Place: auditKeys, Count: 1, Detail: "data_dir/audit"})
+			PrivateKey{Owner: owner, Purpose: AuditWitness, Place: Sealed, Count: 1, Detail: "data_dir/audit"})
 	}
 
 	// The state does not say which controllers have these.

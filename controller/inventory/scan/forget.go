@@ -13,9 +13,6 @@ import (
 
 // Forget deletes the results that runs no longer confirm. hosts limits it to some names, addresses, or addresses with ports.
 func (s *Scanner) Forget(ctx context.Context, actor string, scan Scan, hosts []string) error {
-	if !s.Store.InForce(schemaMissed) {
-		return state.NotUpgraded("earlier releases cannot mark or forget the results of missed ports")
-	}
 	var missed []*clusterv1.ScannedEndpoint
 	found := map[string]bool{}
 	for e, err := range scan.Endpoints(ctx, s.Store, "") {

@@ -56,7 +56,7 @@ func carryOver(r probe.Result, old Endpoint) probe.Result {
 
 // reconcile compares what a run saw of a host with its stored results, and adds the changes to c.
 func (r *runner) reconcile(h *hostResult, stored []Endpoint, c *clusterv1.RecordScan) {
-	now, keeps := r.Clock.Now(), r.Store.InForce(schemaMissed)
+	now := r.Clock.Now()
 	for _, old := range stored {
 		at := old.addrPort()
 		if result, open := h.open[at]; open && !showsLess(result, old) {
@@ -75,7 +75,6 @@ func (r *runner) reconcile(h *hostResult, stored []Endpoint, c *clusterv1.Record
 			h.Missed++
 		}
 		switch {
-		case !keeps: // earlier releases read none of this, so the result stays as it is
 		case old.Gone:
 			if now.Sub(old.SeenTime) >= keepGone {
 				c.Ended = append(c.Ended, &clusterv1.ScannedEndpoint{Host: old.Host, Address: old.Address})
@@ -102,7 +101,7 @@ func (r *runner) endRenamed(h *hostResult, stored []Endpoint, c *clusterv1.Recor
 		lacks := func(chain [][]byte) bool {
 			return !slices.ContainsFunc(result.Chains(), func(c [][]byte) bool { return slices.Equal(c[0], chain[0]) })
 		}
-		if open && !r.scope.covers(old.Host, old.addrPort()) && !slices.ContainsFunc(old.Chains(), lacks) && r.Store.InForce(schemaMissed) {
+		if open && !r.scope.covers(old.Host, old.addrPort()) && !slices.ContainsFunc(old.Chains(), lacks) {
 			c.Ended = append(c.Ended, &clusterv1.ScannedEndpoint{Host: old.Host, Address: old.Address})
 		}
 	}

@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func TestOnlyAnObservationEndsAResult(t *testing.T) {
@@ -84,13 +82,6 @@ func TestANameReplacesTheResultOfItsAddress(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s: %d results, want %d", name, got, c.want)
 		}
-	}
-}
-
-func TestForgettingIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
-	s := &scan.Scanner{Store: statetest.Released(t, scan.Module()).Store}
-	if err := s.Forget(t.Context(), "ada", scan.Scan{}, nil); !fault.HasReason(err, "not-upgraded") {
-		t.Errorf("got %v", err)
 	}
 }
 

@@ -16,15 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const (
-	// Schema is the migration that creates the tables of scans.
-	Schema = 1000
-	// schemaUpdates is the alteration since which a scan can be changed. It changes no table.
-	schemaUpdates = 9401
-	// schemaMissed is the alteration since which results are marked as missed, and targets have ports. It changes no table.
-	schemaMissed = 9630
-)
-
 // The bounds of the tables: for each tenant, except maxRuns, which is for each scan.
 const (
 	maxRanges    = 256
@@ -118,18 +109,17 @@ var Scans = &stored.Kind[Scan]{
 // Module returns the tables and commands of this package.
 func Module() state.Module {
 	return Scans.AddTo(state.Module{
-		Name:       "scan",
-		Redate:     []string{state.Redate("scan_runs", "start_ms")},
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "network scans (csm inventory scan)"}},
-		Alterations: []state.Alteration{{Number: schemaUpdates, Opens: "changing a network scan"},
-			{Number: schemaMissed, Opens: "scan targets with a port or an SNI name, and csm inventory scan prune"}},
+		Name:        "scan",
+		Redate:      []string{state.Redate("scan_runs", "start_ms")},
+		Migrations:  []state.Migration{{Number: 1000, SQL: schema}},
+		Alterations: []state.Alteration{{Number: 9401}, {Number: 9630}},
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, Schema, rangeAllowed, allowRange)
-			stored.Handle(r, Schema, rangeDisallowed, disallowRange)
-			stored.Handle(r, Schema, scanCreated, createScan)
-			stored.Handle(r, schemaUpdates, scanUpdated, updateScan)
-			stored.Handle(r, Schema, scanDeleted, stored.Deleter[*clusterv1.DeleteScan](Scans))
-			stored.Handle(r, schemaMissed, resultsForgotten, forgetEndpoints)
+			stored.Handle(r, rangeAllowed, allowRange)
+			stored.Handle(r, rangeDisallowed, disallowRange)
+			stored.Handle(r, scanCreated, createScan)
+			stored.Handle(r, scanUpdated, updateScan)
+			stored.Handle(r, scanDeleted, stored.Deleter[*clusterv1.DeleteScan](Scans))
+			stored.Handle(r, resultsForgotten, forgetEndpoints)
 			state.Handle(r, recordScan)
 			r.Routine(&clusterv1.RecordScan{})
 		},
@@ -232,10 +222,8 @@ func recordScan(a *state.Apply, c *clusterv1.RecordScan) (*clusterv1.Empty, erro
 			return nil, err
 		}
 	}
-	if a.InForce(schemaMissed) {
-		if err := storeMissed(a, c); err != nil {
-			return nil, err
-		}
+	if err := storeMissed(a, c); err != nil {
+		return nil, err
 	}
 	if len(c.Tally) > 0 {
 		if err := storeRun(a, c); err != nil {
@@ -282,7 +270,7 @@ func storeMissed(a *state.Apply, c *clusterv1.RecordScan) error {
 	return deleteEndpoints(a, c.Scan, c.Ended)
 }
 
-// deleteClosedPorts deletes the endpoints of a host that a run of an earlier release did not find.
+// deleteClosedPorts deletes the endpoints of a host in FinishedHosts that the run did not find.
 func deleteClosedPorts(a *state.Apply, c *clusterv1.RecordScan, host string) error {
 	n, err := state.Affected(a.Exec(`DELETE FROM scan_endpoints WHERE scan = ? AND host = ? AND job <> ?`, c.Scan, host, c.Lease.Job))
 	if err != nil || n == 0 {

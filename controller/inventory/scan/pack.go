@@ -17,20 +17,20 @@ type packedSpec struct {
 	Gzip []byte `json:"gzip"`
 }
 
-func (s Spec) encode() (data []byte, packed bool, err error) {
+func (s Spec) encode() (data []byte, err error) {
 	if data, err = json.Marshal(s); err != nil || len(data) <= maxSpecBytes {
-		return data, false, err
+		return data, err
 	}
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
 	_, err = w.Write(data)
 	if err := errors.Join(err, w.Close()); err != nil {
-		return nil, true, err
+		return nil, err
 	}
 	if data, err = json.Marshal(packedSpec{b.Bytes()}); len(data) > maxSpecBytes {
 		err = fault.New(fault.Invalid, "scan-too-large", "the list of targets is too long for one scan").Do("split it into two scans")
 	}
-	return data, true, err
+	return data, err
 }
 
 // storedSpec reads both forms that encode writes.

@@ -20,7 +20,7 @@ const (
 // Record is the stored form of a result.
 type Record struct {
 	probe.Result
-	// Positions lists the certificates of each chain. Earlier releases stored one chain and no positions.
+	// Positions lists the certificates of each chain. A stored record without positions has one chain.
 	Positions [][]int `json:"positions,omitempty"`
 	// Missed says why the last run could not confirm the result. MissedSince is the first run that had this reason.
 	Missed      string    `json:"missed,omitempty"`

@@ -103,12 +103,9 @@ func (s *Scanner) save(ctx context.Context, actor string, scan Scan, command fun
 	if err := s.checkAllowed(ctx, scan); err != nil {
 		return err
 	}
-	spec, packed, err := scan.encode()
+	spec, err := scan.encode()
 	if err != nil {
 		return err
-	}
-	if (packed || len(scan.Others) > 0) && !s.Store.InForce(schemaMissed) {
-		return state.NotUpgraded("earlier releases cannot read targets with a port or an SNI name, or very long lists")
 	}
 	_, err = s.Log.Propose(ctx, state.Proposal{Actor: actor, Tenant: scan.Tenant, Command: command(spec)})
 	return err

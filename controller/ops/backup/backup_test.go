@@ -14,13 +14,14 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-var modules = []state.Module{backup.Module(), jobs.Module()}
+var modules = []state.Module{backup.Module(), jobs.Module(), members.Module()}
 
 type fixture struct {
 	t          *testing.T

@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivetest"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -268,7 +269,7 @@ func outageWhileReading(f bucketFixture) {
 
 func segmentsInABucket(f bucketFixture) {
 	ctx := f.t.Context()
-	f.Archive = archivetest.New(f.t, statetest.New(f.t, archivetest.Modules(nil)...)).Archive
+	f.Archive = archivetest.New(f.t, statetest.New(f.t, append(archivetest.Modules(nil), members.Module())...)).Archive
 	id, file := archivetest.RandomFile(1 << 20)
 	f.must(f.Archive.Store.Put(ctx, id, file))
 	for i, c := range []struct {

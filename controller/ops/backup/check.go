@@ -104,8 +104,8 @@ func (b *Backups) CheckFiles(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// judges reports whether this controller's file decides about a backup. That is the writer's, because controllers of earlier releases
-// keep no copies. It is the leader's in a bucket, and after the writer has left.
+// judges reports whether this controller's file decides about a backup. That is the writer's, because other controllers
+// may have no copy. It is the leader's in a bucket, and after the writer has left.
 func (b *Backups) judges(t Target, k Backup, holders []keyring.Recipient) bool {
 	switch {
 	case !k.hasFile():

@@ -15,15 +15,12 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// descriptionSchema is the migration since which all controllers know the descriptions of backups.
-const descriptionSchema = 9661
-
 const descriptionTable = `CREATE TABLE backup_descriptions (id TEXT PRIMARY KEY, description BLOB NOT NULL) STRICT, WITHOUT ROWID;`
 
 // Description says what a restore needs besides the file. It can be read without a key.
 type Description struct {
 	// Keys holds the fingerprints of the keys that open the file, by the name of the controller or recovery share. Inspect
-	// reads them from the age header, so the backups of all releases have them.
+	// reads them from the age header, so every backup has them.
 	Keys map[string]string `json:"keys,omitempty"`
 	// Omits names what the system keeps outside its state.
 	Omits []string `json:"omits,omitempty"`
@@ -59,16 +56,9 @@ func readDescriptions(ctx context.Context, q state.Querier) (map[string]Descript
 	return all, err
 }
 
-// shareDescription does nothing before the upgrade is finalized.
 func (b *Backups) shareDescription(ctx context.Context, h Header) error {
-	inForce, err := state.Read(ctx, b.store, func(ctx context.Context, q state.Querier) (bool, error) {
-		return state.InForce(ctx, q, descriptionSchema)
-	})
-	if err != nil || !inForce {
-		return err
-	}
 	text, _ := json.Marshal(h.Description) // strings always encode
-	_, err = b.log.Propose(ctx, state.Proposal{Command: &clusterv1.DescribeBackup{Id: h.ID, Description: text}, Actor: scheduler})
+	_, err := b.log.Propose(ctx, state.Proposal{Command: &clusterv1.DescribeBackup{Id: h.ID, Description: text}, Actor: scheduler})
 	return err
 }
 

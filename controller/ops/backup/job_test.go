@@ -11,7 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -73,24 +72,5 @@ func TestAnotherControllerReplacesAnInterruptedBackup(t *testing.T) {
 	}
 	if previous.ID != lost.ID || previous.State != backup.Failed || !strings.Contains(previous.Problem, made.ID) {
 		t.Errorf("the interrupted backup: %+v", previous)
-	}
-}
-
-func TestBackupsWorkBeforeTheUpgradeIsFinalized(t *testing.T) {
-	f := newFixture(t)
-	f.log = statetest.Released(t, modules...)
-	b := f.controller("csm1", f.log, backup.Options{Folder: f.folder})
-	changed := f.log.Store.Watch("system/backups/")
-	defer changed.Close()
-	k, err := b.Create(t.Context(), "ann", "")
-	for f.must(err); k.Verified.IsZero(); f.must(err) {
-		if k.Problem != "" {
-			t.Fatal(k.Problem)
-		}
-		<-changed.C()
-		k, err = b.Get(t.Context(), k.ID)
-	}
-	if all, err := b.Jobs.List(t.Context(), ""); err != nil || len(all) != 0 {
-		t.Errorf("jobs that an older controller could not apply: %+v, %v", all, err)
 	}
 }

@@ -59,13 +59,13 @@ func Module() state.Module {
 			state.Redate("backups", "verified_ms"),
 		},
 		Migrations: []state.Migration{{Number: 700, SQL: schema},
-			{Number: descriptionSchema, SQL: descriptionTable, Opens: "every controller shows which recovery share a backup needs"},
-			{Number: settingsSchema, SQL: settingsTable, Opens: "setting up backups without a restart (csm backup settings)"}},
+			{Number: 9661, SQL: descriptionTable},
+			{Number: 9830, SQL: settingsTable}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, record)
 			state.Handle(r, forget)
 			state.Handle(r, describe)
-			stored.Handle(r, settingsSchema, SettingsUpdated, applySettings)
+			stored.Handle(r, SettingsUpdated, applySettings)
 			r.Routine(&clusterv1.DescribeBackup{})
 		},
 		SystemTables: "backups backup_descriptions backup_settings",

@@ -67,7 +67,7 @@ func ParseRecipients(list []string) ([]age.Recipient, error) {
 				"%.40q… is a post-quantum recipient and cannot be combined with the P-384 keys of the controllers", s).
 				Do("use an age1… recipient, or encrypt the copies that leave the house once more with age")
 		}
-		//lint:ignore SA1019 operators have such keys, and earlier releases took them
+		//lint:ignore SA1019 operators have such keys in their settings
 		r, err := age.ParseX25519Recipient(s)
 		if err != nil {
 			return nil, fault.New(fault.Invalid, "bad-recipient", "%.80q is no recipient of age", s).

@@ -17,9 +17,8 @@ import (
 
 const (
 	// SettingsName is the resource name of the stored settings.
-	SettingsName   = "system/backupSettings"
-	settingsSchema = 9830
-	defaultEvery   = 6 * time.Hour
+	SettingsName = "system/backupSettings"
+	defaultEvery = 6 * time.Hour
 	// maxEvery keeps a mistyped interval from also silencing the alert about old backups.
 	maxEvery = 31 * 24 * time.Hour
 )
@@ -95,8 +94,6 @@ func (b *Backups) CheckSettings(ctx context.Context, t Target) (deleted int, err
 	case t.Fixed:
 		return 0, fault.New(fault.Refused, "backup-settings-fixed", "the controller.yaml of %s sets backup.to", b.Controller).
 			Do("change the settings there; or remove backup.to and backup.every on each controller, and restart it")
-	case !b.store.InForce(settingsSchema):
-		return 0, state.NotUpgraded("until the upgrade is finalized, only controller.yaml can set up backups")
 	case !t.Enabled():
 		return 0, fault.New(fault.Invalid, "bad-destination", "choose a destination that %s offers: %s", b.Controller,
 			cmp.Or(strings.Join(b.Destinations(), ", "), "none")).

@@ -83,7 +83,7 @@ func (b *Backups) RequireTarget(ctx context.Context) (Target, error) {
 
 // SetupRemedy says how to enable a target.
 func (b *Backups) SetupRemedy(t Target) string {
-	if len(b.Choices) == 0 || !b.store.InForce(settingsSchema) {
+	if len(b.Choices) == 0 {
 		return "set `backup: {to: \"file:///…\", every: 6h, keep: 30}` in controller.yaml on each controller and restart it"
 	}
 	remedy := "run `csm backup settings --to " + b.Choices[0].To + "`"

@@ -13,9 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Runs is the migration that adds drills.
-const Runs = 770
-
 const schema = `
 CREATE TABLE drill_runs (
 	id TEXT PRIMARY KEY,
@@ -55,8 +52,7 @@ func Module(gates ...Gate) state.Module {
 			state.Redate("drill_runs", "created_ms"),
 			state.Redate("drill_schedules", "since_ms"),
 		},
-		Migrations: []state.Migration{{Number: Runs, SQL: schema, Opens: "drills that lose a leader or a region (`csm system drill`)"},
-			{Number: Schedules, SQL: scheduleSchema, Opens: "drills on a schedule (`csm system drill schedule`)"}},
+		Migrations: []state.Migration{{Number: 770, SQL: schema}, {Number: 771, SQL: scheduleSchema}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, Gates(gates).start)
 			state.Handle(r, finish)

@@ -141,11 +141,3 @@ func TestARunThatNobodyEndedMakesRoom(t *testing.T) {
 		t.Errorf("%s, %s", a.State, b.State)
 	}
 }
-
-func TestDrillsWaitForTheUpgradeOfAllControllers(t *testing.T) {
-	l := statetest.Released(t, members.Module(), Module())
-	_, err := l.Propose(t.Context(), state.Proposal{Actor: "ada", Command: &clusterv1.StartDrill{Scenario: cutOff.proto()}})
-	if err == nil || fault.HasReason(err, "no-target") {
-		t.Errorf("a command that older programs do not know was taken: %v", err)
-	}
-}

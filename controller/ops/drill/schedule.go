@@ -11,9 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Schedules is the migration that adds drill schedules.
-const Schedules = 771
-
 const scheduleSchema = `
 CREATE TABLE drill_schedules (
 	drill TEXT PRIMARY KEY,

@@ -101,9 +101,6 @@ func (n *Notifier) Create(ctx context.Context, name string, spec *clusterv1.Chan
 	if err := n.check(c, secrets); err != nil {
 		return err
 	}
-	if !n.Store.InForce(Schema) {
-		return state.NotUpgraded("channels can be created once the upgrade is finalized")
-	}
 	settings, err := n.Settings(ctx)
 	if err != nil {
 		return err
@@ -241,7 +238,7 @@ func (n *Notifier) check(c Channel, secrets sender.Secrets) error {
 	if _, err := sender.New(destinationOf(c.Spec), secrets, sender.Options{}); err != nil {
 		return err
 	}
-	if err := n.checkType(c); err != nil {
+	if err := checkHeartbeat(c); err != nil {
 		return err
 	}
 	for _, r := range c.Spec.Rules {

@@ -20,7 +20,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -207,17 +206,6 @@ func TestNoStoredSecretFollowsANewAddress(t *testing.T) {
 	} {
 		if _, err := mergeSecrets(c.old, c.changed, kept, c.given); !fault.HasReason(err, "secret-needed") {
 			t.Errorf("%s: %v", name, err)
-		}
-	}
-}
-
-func TestWhatAnOlderLeaderCannotDeliverWaitsForTheUpgrade(t *testing.T) {
-	n := &Notifier{Env: feature.Env{Store: statetest.Released(t, Module()).Store}}
-	for _, s := range []*clusterv1.ChannelSpec{{Type: "teams"}, {Type: "splunk"}, {Type: "heartbeat"}, {HasToken: true},
-		{Helo: "a.example"}, {OauthUrl: "https://a.example"}} {
-		s.Rules = []*clusterv1.ChannelRule{{}}
-		if err := n.checkType(Channel{Name: hook, Spec: s}); !fault.HasReason(err, "not-upgraded") {
-			t.Errorf("%v: %v", s, err)
 		}
 	}
 }

@@ -17,9 +17,6 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Schema is the migration that channels and settings need.
-const Schema = 960
-
 // configChanged is signalled when a channel or the settings change, but not when a channel delivers.
 const configChanged = "system/notifications"
 
@@ -65,7 +62,7 @@ var Channels = &stored.Kind[Channel]{
 func Module() state.Module {
 	return Channels.AddTo(state.Module{
 		Name: "notify",
-		Migrations: []state.Migration{{Number: Schema, Opens: "notification channels for people and SIEMs", SQL: `
+		Migrations: []state.Migration{{Number: 960, SQL: `
 CREATE TABLE channels (
 	name TEXT NOT NULL PRIMARY KEY,
 	create_ms INTEGER NOT NULL,
@@ -87,9 +84,9 @@ CREATE TABLE notification_settings (
 	revision INTEGER NOT NULL
 ) STRICT;`}, deliveryMigration},
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, Schema, channelUpdated, applySet)
-			stored.Handle(r, Schema, channelDeleted, applyDelete)
-			stored.Handle(r, Schema, channelSkipped, applySkip)
+			stored.Handle(r, channelUpdated, applySet)
+			stored.Handle(r, channelDeleted, applyDelete)
+			stored.Handle(r, channelSkipped, applySkip)
 			state.Handle(r, applyRefusals)
 			r.Routine(&clusterv1.RecordRefusals{})
 			state.Handle(r, applyDelivery)
@@ -142,7 +139,7 @@ func auditValues(s *clusterv1.ChannelSpec) events.Values {
 		"username": s.GetUsername(), "rules": strings.Join(rules, "; "),
 		"caCertificates": digest(s.GetCaCertificates()), "clientCertificate": digest(s.GetClientCertificate()),
 	}
-	// These are empty until schemaDelivery is in force. Earlier releases write no key for them.
+	// These get no key while they are empty.
 	for key, value := range map[string]string{"helo": s.GetHelo(), "oauthUrl": s.GetOauthUrl(),
 		"oauthClientId": s.GetOauthClientId(), "oauthScope": s.GetOauthScope()} {
 		if value != "" {
@@ -169,10 +166,8 @@ func applySkip(a *state.Apply, c *clusterv1.SkipChannelEvents) error {
 	position := func(seq uint64) events.Values { return events.Values{"nextEvent": strconv.FormatUint(seq, 10)} }
 	a.Record(channelSkipped.On(c.Name).Changed(position(old.NextEvent), position(next)))
 	Channels.Announce(a, state.Updated, c.Name)
-	if a.InForce(schemaDelivery) {
-		if _, err := a.Exec(`DELETE FROM channel_refusals WHERE channel = ? AND recipient = 0`, c.Name); err != nil {
-			return err
-		}
+	if _, err := a.Exec(`DELETE FROM channel_refusals WHERE channel = ? AND recipient = 0`, c.Name); err != nil {
+		return err
 	}
 	_, err = a.Exec(`UPDATE channels SET next_event = ?, open_alerts_sent = 1, revision = ? WHERE name = ?`,
 		int64(next), int64(a.Index), c.Name)

@@ -374,18 +374,6 @@ func TestASecretIsSealedAndDoesNotFollowANewURL(t *testing.T) {
 	}
 }
 
-func TestChannelsWaitForTheUpgrade(t *testing.T) {
-	log := statetest.Released(t, Module())
-	n := &Notifier{Env: feature.Env{Store: log.Store, Log: log}}
-	spec := &clusterv1.ChannelSpec{Type: "syslog", Url: "tls://localhost"}
-	if err := n.Create(t.Context(), hook, spec, sender.Secrets{}, "ada"); !fault.HasReason(err, "not-upgraded") {
-		t.Error(err)
-	}
-	if conditions, err := n.Conditions(t.Context()); err != nil || len(conditions) > 0 {
-		t.Error(conditions, err)
-	}
-}
-
 // countingLog holds events 0 to size-1.
 type countingLog struct {
 	AuditLog

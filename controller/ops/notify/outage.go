@@ -84,9 +84,6 @@ func (w *OutageWatch) file() string { return filepath.Join(w.DataDir, w.kind.Typ
 
 // Run checks for the outage once.
 func (w *OutageWatch) Run(ctx context.Context) error {
-	if !w.Store.InForce(alert.Schema) {
-		return nil
-	}
 	current := w.observe(ctx)
 	if current == nil {
 		return w.resolve(ctx)

@@ -15,11 +15,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// schemaDelivery adds the list of refusals, replays, and the types and settings of channels that earlier releases lack.
-const schemaDelivery = 9540
-
-var deliveryMigration = state.Migration{Number: schemaDelivery,
-	Opens: "channels for Teams, Splunk and heartbeats, tokens and OAuth, the list of refused messages, and csm notify replay", SQL: `
+var deliveryMigration = state.Migration{Number: 9540, SQL: `
 CREATE TABLE channel_refusals (
 	channel TEXT NOT NULL,
 	subject TEXT NOT NULL,
@@ -176,7 +172,7 @@ func (n *Notifier) noteRecipients(ctx context.Context, c Channel, tried []string
 }
 
 func (n *Notifier) recordRefusals(ctx context.Context, c *clusterv1.RecordRefusals) error {
-	if len(c.Refused)+len(c.Cleared) == 0 || !n.Store.InForce(schemaDelivery) {
+	if len(c.Refused)+len(c.Cleared) == 0 {
 		return nil
 	}
 	return n.propose(ctx, c.Name, c, "system")

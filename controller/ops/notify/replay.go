@@ -10,7 +10,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -57,8 +56,6 @@ func (n *Notifier) Replay(ctx context.Context, c Channel, r *Range) (job jobs.Jo
 	case !c.canReplay():
 		return job, fault.New(fault.Invalid, "bad-channel", "a channel of type %s takes no old events", c.kind()).
 			Do("replay through a channel of another type")
-	case !n.Store.InForce(schemaDelivery):
-		return job, state.NotUpgraded("events can be sent again once the upgrade is finalized")
 	case r != nil && r.From >= min(r.To, next):
 		return job, fault.New(fault.Invalid, "empty-range", "the range holds no event; the newest one is number %d", next-1).
 			Do("`csm audit search` shows the numbers and times of events")

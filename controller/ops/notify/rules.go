@@ -150,7 +150,7 @@ func (n *Notifier) selects(ctx context.Context, c Channel, e events.Event) (bool
 	}
 	for _, r := range c.Spec.Rules {
 		if toPeople {
-			e.Severity = min(recorded, urgencyLimit(r, e.Type, n.Store.InForce(alert.SchemaNotices)))
+			e.Severity = min(recorded, urgencyLimit(r, e.Type))
 		}
 		if !matches(r, e) {
 			continue
@@ -178,11 +178,11 @@ func (n *Notifier) selects(ctx context.Context, c Channel, e events.Event) (bool
 
 // urgencyLimit returns the highest severity at which an event counts for a rule of a channel for people. The severity of a finding
 // rates a risk, and is no reason to wake anyone. A rule that names the type gets the event as it was recorded.
-func urgencyLimit(r *clusterv1.ChannelRule, eventType string, digests bool) events.Severity {
+func urgencyLimit(r *clusterv1.ChannelRule, eventType string) events.Severity {
 	isFinding := eventType == "finding.open" || eventType == "finding.reopen"
 	switch {
 	case len(r.Types) > 0:
-	case isFinding && digests && len(r.Resources)+len(r.Owners) == 0:
+	case isFinding && len(r.Resources)+len(r.Owners) == 0:
 		return events.Low
 	case eventType == "key.export", eventType == "agent.deny": // routine: each key made for a user, each retry of a removed agent
 		return events.Low

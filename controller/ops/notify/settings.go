@@ -62,7 +62,7 @@ func (n *Notifier) SetSettings(ctx context.Context, s Settings, actor string) er
 		return fault.New(fault.Invalid, "bad-delay",
 			"the delays of alerts must be between 1s and 24h").Do("write them like 5m")
 	}
-	if err := n.checkNoticeSettings(s); err != nil {
+	if err := checkNoticeSettings(s); err != nil {
 		return err
 	}
 	c := &clusterv1.SetNotificationSettings{Revision: s.Revision, RepeatAfterMs: s.Delays.Repeat.Milliseconds(), WebUrl: s.WebURL,
@@ -76,8 +76,7 @@ func (n *Notifier) SetSettings(ctx context.Context, s Settings, actor string) er
 	return n.propose(ctx, SettingsName, c, actor)
 }
 
-// checkNoticeSettings keeps the settings that older controllers do not know out of the log until the upgrade is finalized.
-func (n *Notifier) checkNoticeSettings(s Settings) error {
+func checkNoticeSettings(s Settings) error {
 	u, err := url.Parse(s.WebURL)
 	switch repeat := s.Delays.RepeatAfter(); {
 	case repeat < time.Minute || repeat > 30*day:
@@ -85,8 +84,6 @@ func (n *Notifier) checkNoticeSettings(s Settings) error {
 	case s.WebURL != "" && (err != nil || u.Hostname() == "" || s.WebURL != "https://"+u.Host):
 		return fault.New(fault.Invalid, "bad-web-url", "the URL of the web interface must be https://HOST or https://HOST:PORT").
 			Do("write it like https://csm.example.net:9640")
-	case (s.Delays.Repeat != 0 || s.WebURL != "") && !n.Store.InForce(alert.SchemaNotices):
-		return state.NotUpgraded("reminders and the URL of the web interface can be set once the upgrade is finalized")
 	}
 	return nil
 }

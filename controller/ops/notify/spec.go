@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -35,14 +34,11 @@ func mergeSecrets(old, spec *clusterv1.ChannelSpec, kept, given sender.Secrets) 
 		ClientKey: cmp.Or(given.ClientKey, kept.ClientKey)}, nil
 }
 
-// checkType refuses what an older leader could not deliver, and what a heartbeat cannot do.
-func (n *Notifier) checkType(c Channel) error {
+// checkHeartbeat refuses what a heartbeat cannot do.
+func checkHeartbeat(c Channel) error {
 	s, isHeartbeat := c.Spec, c.kind() == sender.Heartbeat
-	isNew := isHeartbeat || c.kind() == sender.Teams || c.kind() == sender.Splunk || s.HasToken || s.Helo+s.OauthUrl != ""
 	r := s.Rules[0]
 	switch {
-	case isNew && !n.Store.InForce(schemaDelivery):
-		return state.NotUpgraded("this type or setting of a channel can be used once the upgrade is finalized")
 	case isHeartbeat && c.tenant() != "":
 		return fault.New(fault.Invalid, "bad-channel", "a heartbeat is about the whole system").
 			Do("create the channel as system/%s", resource.Last(c.Name))

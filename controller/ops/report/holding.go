@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Holding names the schedules that run for a user. They find their user by the permanent ID. One that an earlier release
-// saved knows only the name, so it stops for good when the name is given up.
+// Holding names the schedules that run for a user. They find their user by the permanent ID. One that was stored
+// without it knows only the name, so it stops for good when the name is given up.
 var Holding = person.Holding{
 	Rename: func(a *state.Apply, from, _ string) error {
 		return orphan(a, func(who *rest.Principal) bool { return who.Subject == from })
@@ -29,7 +29,7 @@ var Holding = person.Holding{
 
 // orphanNamesakes keeps a new trust rule or user from running the schedules of a deleted one with the same name.
 func orphanNamesakes(a *state.Apply, created string) error {
-	if collection := path.Base(path.Dir(created)); collection != "trustRules" && collection != "users" || !a.InForce(person.Schema) {
+	if collection := path.Base(path.Dir(created)); collection != "trustRules" && collection != "users" {
 		return nil
 	}
 	return orphan(a, func(who *rest.Principal) bool { return who.Name == created })

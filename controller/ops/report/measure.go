@@ -14,7 +14,7 @@ const measureEvery = time.Hour
 // Measure records today's figures of all tenants if that is due. The leader calls it about once a minute.
 func (s *Reports) Measure(ctx context.Context) error {
 	r := s.reader("")
-	if !s.Store.InForce(trend.Schema) || r.Now.Truncate(measureEvery).Equal(s.measured.Truncate(measureEvery)) {
+	if r.Now.Truncate(measureEvery).Equal(s.measured.Truncate(measureEvery)) {
 		return nil
 	}
 	tenants, err := tenant.New(s.Store, s.Log, s.Clock).List(ctx)

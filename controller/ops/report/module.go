@@ -11,9 +11,6 @@ import (
 	"time"
 )
 
-// Schema is the migration from which on reports can be run.
-const Schema = 1020
-
 // FilesKept is how many files a tenant keeps. A new file replaces the oldest.
 const FilesKept = 100
 
@@ -80,12 +77,12 @@ func Module() state.Module {
 	return Saved.AddTo(Schedules.AddTo(state.Module{
 		Name:       "report",
 		Redate:     []string{state.Shorten("report_schedules", "next_ms", 31*24*time.Hour)},
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "reports and their schedules (csm report)"}},
+		Migrations: []state.Migration{{Number: 1020, SQL: schema}},
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, Schema, reportSaved, applySave)
-			stored.Handle(r, Schema, reportDeleted, applyDelete)
-			stored.Handle(r, Schema, scheduleSaved, applySaveSchedule)
-			stored.Handle(r, Schema, scheduleDeleted, stored.Deleter[*clusterv1.DeleteReportSchedule](Schedules))
+			stored.Handle(r, reportSaved, applySave)
+			stored.Handle(r, reportDeleted, applyDelete)
+			stored.Handle(r, scheduleSaved, applySaveSchedule)
+			stored.Handle(r, scheduleDeleted, stored.Deleter[*clusterv1.DeleteReportSchedule](Schedules))
 			state.Handle(r, applyAdvance)
 			state.Handle(r, applyFile)
 			r.Audit(&clusterv1.RecordReportFile{}, fileCreated)

@@ -174,17 +174,7 @@ func authorizeAll(ctx context.Context, tenant string, permissions ...string) err
 	return nil
 }
 
-func (s *Reports) requireSchema() error {
-	if s.Store.InForce(Schema) {
-		return nil
-	}
-	return state.NotUpgraded("reports are available once the upgrade is finalized")
-}
-
 func (s *Reports) propose(ctx context.Context, name string, command proto.Message) error {
-	if err := s.requireSchema(); err != nil {
-		return err
-	}
 	actor := rest.Actor(ctx)
 	if actor == "" {
 		actor = "system"

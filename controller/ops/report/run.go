@@ -52,7 +52,7 @@ func (s *Reports) Start(ctx context.Context, name string, o ReportOptions) (jobs
 // prepare completes and checks the options, and checks the caller's rights on the data and the channels.
 func (s *Reports) prepare(ctx context.Context, name string, o *ReportOptions) (recipe, error) {
 	report, err := s.Get(ctx, name)
-	if err = cmp.Or(s.requireSchema(), err); err != nil {
+	if err != nil {
 		return recipe{}, err
 	}
 	r, b := s.reader(tenantOf(name)), builtIns[resource.Last(name)]

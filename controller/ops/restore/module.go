@@ -40,16 +40,16 @@ var Events = []events.Type{settled, followed, resumed, ended.Repeated}
 func Module() state.Module {
 	return state.Module{
 		Name: "restore",
-		Migrations: []state.Migration{{Number: restored.Schema, Opens: "resuming a restored system (csm backup resume)",
+		Migrations: []state.Migration{{Number: 9650,
 			SQL: `CREATE TABLE restores (idx INTEGER PRIMARY KEY, resumed_ms INTEGER NOT NULL) STRICT;`}, ended.Reports},
 		SystemTables: "restores",
 		TenantData: []state.TenantData{{Tables: "restore_reports", Readable: "Some names of the access that a restore has ended again",
 			Kept: "the review of that restore shows them"}},
 		Journal: ended.Journal(),
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, restored.Schema, settled, applySettle)
-			stored.Handle(r, restored.Schema, followed, applyFollow)
-			stored.Handle(r, restored.Schema, resumed, applyResume)
+			stored.Handle(r, settled, applySettle)
+			stored.Handle(r, followed, applyFollow)
+			stored.Handle(r, resumed, applyResume)
 		},
 	}
 }

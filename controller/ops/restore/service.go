@@ -116,7 +116,7 @@ func (s Service) Report(ctx context.Context) (RestoreReport, error) {
 // Settle ends the backup's rollouts, migrations and claims, once after each restore.
 func (s Service) Settle(ctx context.Context) error {
 	status, err := state.Read(ctx, s.Store, restored.Read)
-	if err != nil || !status.Held || status.Settled || !s.Store.InForce(restored.Schema) {
+	if err != nil || !status.Held || status.Settled {
 		return err
 	}
 	return s.propose(ctx, "", "restore", &clusterv1.SettleRestore{})
@@ -130,8 +130,6 @@ func (s Service) Resume(ctx context.Context, actor string) error {
 		return err
 	case status.Index == 0:
 		return errNotRestored()
-	case !s.Store.InForce(restored.Schema):
-		return state.NotUpgraded("the backup is from an earlier release; the system can resume once the upgrade is finalized")
 	}
 	if err := s.propose(ctx, "", actor, &clusterv1.SettleRestore{}); err != nil {
 		return err

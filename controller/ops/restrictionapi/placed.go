@@ -17,8 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// placed returns the wanted restrictions that are in force on a name or below it. A freeze or hold of an earlier release has no
-// stored level, and gets the one that its actor has now.
+// placed returns the wanted restrictions that are in force on a name or below it. A freeze or hold without a
+// stored level gets the one that its actor has now.
 func (s api) placed(ctx context.Context, name string, wanted func(restriction.Kind, string) bool) ([]restriction.Restriction, error) {
 	var all []restriction.Restriction
 	var freezes []freeze.Freeze

@@ -136,16 +136,6 @@ func TestATenantNeitherReleasesTheSystemsHoldNorShredsWhileSuspended(t *testing.
 	f.post(f.officer, holds+"/own:release", why, "")
 }
 
-func TestAFreezeOfAnEarlierReleaseHasItsActorsLevel(t *testing.T) {
-	t.Parallel()
-	f := &fixture{T: t, World: resttest.Start(t, resttest.Options{Unfinalized: true})}
-	f.post(f.Ada, f.Cluster("prod")+":freeze", why, "")
-	f.World.Log.Upgrade(t)
-	admin, _, _ := f.Holder("tina", "administrator", tenant)
-	f.post(admin, cluster+":unfreeze", why, above)
-	f.post(f.Ada, cluster+":unfreeze", why, "")
-}
-
 func TestASecurityOfficerDisablesAUser(t *testing.T) {
 	f := newFixture(t)
 	officer, _, _ := f.Holder("sofia", "security-officer", "system")

@@ -47,9 +47,6 @@ func (f Figures) MeanRenewal() time.Duration {
 
 // Measure proposes a measurement if one is due. The leader calls it every few seconds.
 func (l Levels) Measure(ctx context.Context) error {
-	if !l.Store.InForce(schemaServiceLevels) {
-		return nil
-	}
 	last, err := state.Read(ctx, l.Store, lastMeasured)
 	if err != nil || l.Store.SteadyTime(l.Clock.Now()).Sub(last) < interval {
 		return err

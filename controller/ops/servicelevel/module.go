@@ -12,9 +12,6 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// From schemaServiceLevels on, service levels are measured.
-const schemaServiceLevels = 970
-
 // The row with an empty cluster is that of the controllers. For a cluster, measured_ms and unavailable_ms are summed over
 // its stores. service_level_cursor holds the time of the last measurement.
 const schema = `
@@ -47,7 +44,7 @@ func Module() state.Module {
 	return state.Module{
 		Name:         "servicelevel",
 		Redate:       []string{state.Redate("service_level_cursor", "time_ms")},
-		Migrations:   []state.Migration{{Number: schemaServiceLevels, SQL: schema, Opens: "monthly service levels (csm system service-level)"}},
+		Migrations:   []state.Migration{{Number: 970, SQL: schema}},
 		Commands:     func(r *state.Registry) { state.Handle(r, measure) },
 		TenantData:   []state.TenantData{{Tables: "service_levels.cluster", Readable: "Service levels of clusters"}},
 		SystemTables: "service_level_cursor",

@@ -50,7 +50,7 @@ func parseAllowed(text string) (e allowed, ok bool) {
 	}
 	if network, err := ParseNetwork(text); err == nil {
 		e.network = network
-		return e, text == strings.TrimSpace(text) // earlier releases cannot read a stored entry with blanks
+		return e, text == strings.TrimSpace(text) // an entry is stored as it is written
 	}
 	e.name = normalHost(text)
 	return e, hostPattern.MatchString(e.name)

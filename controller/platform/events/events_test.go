@@ -132,14 +132,12 @@ func TestEventsOutlastAnOutageOnceEach(t *testing.T) {
 }
 
 func TestWhatCannotBeRecordedIsLogged(t *testing.T) {
-	for _, away := range []error{errors.New("no leader"), fault.New(fault.Unavailable, "not-upgraded", "not yet")} {
-		r, s, _ := newRecorder()
-		s.away = away
-		r.Record(t.Context(), denied("eve"))
-		ctx, cancel := context.WithCancel(t.Context())
-		cancel()
-		if err := r.Run(ctx); err != nil || strings.Count(s.logged.String(), "wrong-password") != 1 {
-			t.Errorf("%v: %v, %s", away, err, &s.logged)
-		}
+	r, s, _ := newRecorder()
+	s.away = errors.New("no leader")
+	r.Record(t.Context(), denied("eve"))
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := r.Run(ctx); err != nil || strings.Count(s.logged.String(), "wrong-password") != 1 {
+		t.Errorf("%v, %s", err, &s.logged)
 	}
 }

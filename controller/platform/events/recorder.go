@@ -216,12 +216,7 @@ func (r *Recorder) write(ctx context.Context, id string, batch []Event) error {
 		}
 		dated[i] = e
 	}
-	err := r.append(ctx, id, dated)
-	if fault.HasReason(err, "not-upgraded") {
-		r.logInstead("the upgrade is not finalized", batch)
-		return nil
-	}
-	return err
+	return r.append(ctx, id, dated)
 }
 
 func (r *Recorder) logInstead(why string, batch []Event) {

@@ -34,7 +34,7 @@ type Progress struct {
 
 // Job is the record of one job.
 type Job struct {
-	// Name is system/jobs/ID or tenants/T/jobs/ID. It is empty for work that started before the upgrade was finalized.
+	// Name is system/jobs/ID or tenants/T/jobs/ID.
 	Name                        string
 	Kind, Tenant, Target, Title string
 	State                       State

@@ -14,7 +14,6 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -50,8 +49,7 @@ type Request struct {
 	Actor, Reason string
 	// Exclusive refuses the job while another one with the same kind and target is unfinished.
 	Exclusive bool
-	// Immediate starts the job on this controller without queueing. Until the upgrade that introduces jobs is
-	// finalized, such work runs without a record, and any other request is refused.
+	// Immediate starts the job on this controller without queueing.
 	Immediate bool
 }
 
@@ -111,12 +109,6 @@ func (j *Jobs) Start(ctx context.Context, r Request) (job Job, started bool, err
 	if err != nil {
 		return job, false, err
 	}
-	if r.Immediate && !j.Store.InForce(Schema) {
-		if state.OnlyTries(ctx) {
-			return job, false, state.ErrTried
-		}
-		return job, j.launch(job, true), nil
-	}
 	cmd := &clusterv1.StartJob{Kind: r.Kind, Tenant: r.Tenant, Target: r.Target, Title: job.Title, Params: job.params,
 		Principal: job.principal, Exclusive: r.Exclusive}
 	if r.Immediate {
@@ -167,7 +159,12 @@ func (j *Jobs) draft(ctx context.Context, r Request) (job Job, err error) {
 // returns its fault. The job continues if ctx ends first.
 func (j *Jobs) Do(ctx context.Context, r Request, result any) error {
 	r.Immediate = true
-	job, err := j.runToEnd(ctx, r)
+	job, _, err := j.Start(ctx, r)
+	if err != nil {
+		return err
+	}
+
+	job, err = j.Wait(ctx, job.Name)
 	switch {
 	case err != nil:
 		return err
@@ -178,26 +175,6 @@ func (j *Jobs) Do(ctx context.Context, r Request, result any) error {
 			Do("continue it with `csm job retry %s`", job.Name)
 	}
 	return json.Unmarshal(job.Result, result)
-}
-
-func (j *Jobs) runToEnd(ctx context.Context, r Request) (Job, error) {
-	if j.Store.InForce(Schema) {
-		job, _, err := j.Start(ctx, r)
-		if err != nil {
-			return job, err
-		}
-		return j.Wait(ctx, job.Name)
-	}
-	job, err := j.draft(ctx, r)
-	if err != nil {
-		return job, err
-	}
-	err = panics.Catch(j.Logger, "job "+job.Kind, func() (err error) {
-		job.Result, err = (&Run{Job: job, jobs: j}).call(ctx)
-		return err
-	})
-	job.State = Succeeded
-	return job, err
 }
 
 // Wait returns a job once it has finished.

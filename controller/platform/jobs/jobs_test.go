@@ -211,35 +211,28 @@ func TestAJobThatKeepsLosingItsControllerFails(t *testing.T) {
 }
 
 func TestDoReturnsTheResultOrTheFault(t *testing.T) {
-	for name, log := range map[string]func(testing.TB, ...state.Module) *statetest.Log{
-		"finalized": statetest.New, "before the upgrade is finalized": statetest.Released,
-	} {
-		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			f.log = log(t, Module())
-			j := f.controller("csm1", func(_ context.Context, run *Run) (any, error) {
-				var n int
-				err := run.Params(&n)
-				if n < 0 {
-					err = fault.New(fault.Invalid, "negative", "too small").Do("add one")
-				}
-				return 42 / n, err
-			})
-			do := func(n int) (got int, err error) {
-				err = j.Do(f.as("ada"), Request{Kind: "count", Params: n}, &got)
-				return got, err
-			}
-			if got, err := do(2); got != 21 || err != nil {
-				t.Errorf("got %d, %v", got, err)
-			}
-			var invalid *fault.Error
-			if _, err := do(-1); !errors.As(err, &invalid) || invalid.Code != fault.Invalid || invalid.Remedy != "add one" {
-				t.Errorf("a fault came back as %v", err)
-			}
-			if _, err := do(0); err == nil || fault.From(err).Code != fault.Internal {
-				t.Errorf("a panic came back as %v", err)
-			}
-		})
+	f := newFixture(t)
+	j := f.controller("csm1", func(_ context.Context, run *Run) (any, error) {
+		var n int
+		err := run.Params(&n)
+		if n < 0 {
+			err = fault.New(fault.Invalid, "negative", "too small").Do("add one")
+		}
+		return 42 / n, err
+	})
+	do := func(n int) (got int, err error) {
+		err = j.Do(f.as("ada"), Request{Kind: "count", Params: n}, &got)
+		return got, err
+	}
+	if got, err := do(2); got != 21 || err != nil {
+		t.Errorf("got %d, %v", got, err)
+	}
+	var invalid *fault.Error
+	if _, err := do(-1); !errors.As(err, &invalid) || invalid.Code != fault.Invalid || invalid.Remedy != "add one" {
+		t.Errorf("a fault came back as %v", err)
+	}
+	if _, err := do(0); err == nil || fault.From(err).Code != fault.Internal {
+		t.Errorf("a panic came back as %v", err)
 	}
 }
 

@@ -11,9 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Schema is the migration that creates the table of jobs.
-const Schema = 950
-
 const (
 	// leaseDuration is how long a job belongs to a controller after its last renewal.
 	leaseDuration = 15 * time.Second
@@ -87,7 +84,7 @@ func Module() state.Module {
 		Name:   "jobs",
 		Redate: []string{state.Redate("jobs", "update_ms", "available_ms")},
 		Migrations: []state.Migration{
-			{Number: Schema, SQL: schema, Opens: "`csm job`, and backups and key rotations that resume on another controller"},
+			{Number: 950, SQL: schema},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, start)

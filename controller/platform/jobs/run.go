@@ -59,9 +59,6 @@ func (r *Run) Save(ctx context.Context, checkpoint any) error {
 	if len(b) > maxCheckpoint {
 		return fmt.Errorf("the checkpoint of job %s has %d bytes, more than %d", r.Name, len(b), maxCheckpoint)
 	}
-	if r.Name == "" {
-		return nil
-	}
 	return r.renew(ctx, b)
 }
 

@@ -88,7 +88,7 @@ func (j *Jobs) canRun(job Job) bool {
 func (j *Jobs) launch(job Job, authorized bool) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.life.Err() != nil || job.Name != "" && j.active[job.Name] {
+	if j.life.Err() != nil || j.active[job.Name] {
 		return false
 	}
 	j.active[job.Name] = true
@@ -115,9 +115,7 @@ func (j *Jobs) execute(run *Run, authorized bool) {
 	if next == Failed {
 		j.Logger.Error("job failed", "job", run.Name, "kind", run.Kind, "error", errors.Join(cause, err))
 	}
-	if run.Name != "" {
-		j.record(run, next, result, why)
-	}
+	j.record(run, next, result, why)
 }
 
 // attempt calls the job's function beside a supervisor, which may end ctx through stop.
@@ -129,12 +127,10 @@ func (j *Jobs) attempt(ctx context.Context, stop context.CancelCauseFunc, run *R
 	if err != nil {
 		return nil, err
 	}
-	if run.Name != "" {
-		ticker := j.Clock.NewTicker(tick)
-		defer ticker.Stop()
-		supervise := func() error { return j.supervise(ctx, run, ticker.Chan()) }
-		j.work.Go(func() { stop(panics.Catch(j.Logger, "supervise job "+run.Kind, supervise)) })
-	}
+	ticker := j.Clock.NewTicker(tick)
+	defer ticker.Stop()
+	supervise := func() error { return j.supervise(ctx, run, ticker.Chan()) }
+	j.work.Go(func() { stop(panics.Catch(j.Logger, "supervise job "+run.Kind, supervise)) })
 	return run.call(ctx)
 }
 

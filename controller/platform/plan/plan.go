@@ -75,8 +75,7 @@ func (p *Plan) Add(format string, args ...any) {
 	p.Effects = append(p.Effects, fmt.Sprintf(format, args...))
 }
 
-// Hash returns the hash of a plan. Earlier releases of csm compute it in the same way, so a hash stays valid during an
-// upgrade.
+// Hash returns the hash of a plan. The formula never changes, so a hash stays valid during an upgrade.
 func Hash(verb, name, version string) string {
 	sum := sha256.Sum256([]byte(strings.Join([]string{verb, name, version}, "\x00")))
 	return hex.EncodeToString(sum[:8])

@@ -19,7 +19,6 @@ import (
 	"github.com/jonboulle/clockwork"
 	"golang.org/x/time/rate"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -79,7 +78,7 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 	if err := s.readBody(q, r); err != nil {
 		return err
 	}
-	if err := q.identify(r, s.State); err != nil {
+	if err := q.identify(r); err != nil {
 		return err
 	}
 	if IsWatch(r) {
@@ -119,7 +118,7 @@ func (s *API) readBody(q *Request, r *http.Request) error {
 
 // identify reads the Idempotency-Key. A retry must also have the same body, or it is a different command. Issuance uses
 // only the key, because it already refuses the same ID with a different public key.
-func (q *Request) identify(r *http.Request, s State) error {
+func (q *Request) identify(r *http.Request) error {
 	k := r.Header.Get(HeaderIdempotency)
 	if k == "" || r.Method != http.MethodPost {
 		return nil
@@ -130,9 +129,7 @@ func (q *Request) identify(r *http.Request, s State) error {
 	q.Idempotency = idempotencyOf(q.Caller.Actor, r.URL.Path, k)
 
 	// The hash goes into the log, and a body may hold a password. The key is stored nowhere, so it prevents guessing.
-	if s.InForce(state.SealedCredentials) {
-		q.body = sha256.Sum256(append(q.body[:], k...))
-	}
+	q.body = sha256.Sum256(append(q.body[:], k...))
 	return nil
 }
 

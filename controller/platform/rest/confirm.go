@@ -53,9 +53,6 @@ func (s *API) confirmationOf(r *http.Request, op *huma.Operation) confirmation {
 	if declared != byCommand {
 		return declared
 	}
-	if !s.State.InForce(state.Release12) { // the leader may be of a release that does not check
-		return beforeHandler
-	}
 	if s.Quorum.Age() > likelyCurrent {
 		return beforeHandler
 	}

@@ -37,10 +37,10 @@ type follower struct {
 	refusal error
 	reach   map[string]Reach
 	// missed is applied when the follower catches up.
-	missed                                   func(*follower)
-	isCutOff, isOldRelease, repeats, isFresh bool
-	age                                      time.Duration
-	catchUps, commands                       int
+	missed                     func(*follower)
+	isCutOff, repeats, isFresh bool
+	age                        time.Duration
+	catchUps, commands         int
 }
 
 func newFollower(routes ...Routes) *follower {
@@ -73,7 +73,6 @@ func (f *follower) CatchUp(context.Context) error {
 }
 
 func (f *follower) Age() time.Duration                             { return f.age }
-func (f *follower) InForce(int) bool                               { return !f.isOldRelease }
 func (f *follower) Applied() uint64                                { return 1 + uint64(f.catchUps) }
 func (f *follower) WaitApplied(context.Context, uint64) error      { return nil }
 func (f *follower) Authenticate(*http.Request) (*Principal, error) { return f.who, f.refusal }
@@ -166,7 +165,6 @@ func TestARequestHasNoEffectOnceItsAccessHasEndedOnTheLeader(t *testing.T) {
 		"a frequent change saves a round trip": {"POST frequent", intact, outcome{"", 1, 1, 0}},
 		"the leader refuses a frequent change": {"POST frequent", ended, outcome{"not-allowed", 1, 0, 1}},
 		"another's access changed":             {"POST frequent", func(f *follower) { f.missed = intact }, outcome{"", 2, 1, 1}},
-		"an older leader is not relied on":     {"POST frequent", func(f *follower) { f.missed, f.isOldRelease = loseRole, true }, outcome{"not-allowed", 0, 0, 1}},
 		"an old state signs nothing in vain":   {"POST frequent", func(f *follower) { f.missed, f.age = loseRole, time.Minute }, outcome{"not-allowed", 0, 0, 1}},
 		"a repeated answer is withheld":        {"POST frequent", func(f *follower) { f.missed, f.repeats = loseRole, true }, outcome{"not-allowed", 1, 0, 1}},
 		"a failed handler does not run again":  {"POST failing", intact, outcome{"bad-request", 1, 0, 0}},

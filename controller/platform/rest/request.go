@@ -206,7 +206,7 @@ func (s *API) recoverPanic(next http.Handler) http.Handler {
 			}
 
 			log := s.Logger.With("requestId", RequestOf(r.Context()).id)
-			_ = panics.Report(log, "REST request", p) // the answer keeps the reason that earlier releases gave
+			_ = panics.Report(log, "REST request", p) // the answer keeps its published reason
 			writeProblem(w, r, fault.New(fault.Internal, "internal", "panic"))
 		}()
 		next.ServeHTTP(w, r)

@@ -39,7 +39,6 @@ type Quorum interface {
 
 // State is what watches and idempotent retries need. *state.Store implements it.
 type State interface {
-	InForce(number int) bool
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
 	Watch(names ...string) *state.Watch

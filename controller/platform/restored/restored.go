@@ -14,14 +14,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// The causes of eras that begin with a hold. Earlier releases wrote other causes, so their restores are not held.
+// The causes of eras that begin with a hold. An era that is stored with another cause is not held.
 const (
 	FromBackup = "restore-backup"
 	FromDisk   = "restore-disk"
 )
-
-// Schema is the migration that records the end of a hold. The hold itself needs only schemaEras, which every release has.
-const Schema, schemaEras = 9650, 110
 
 // Status describes the newest restore. It is zero if there was none.
 type Status struct {
@@ -47,20 +44,14 @@ func (s Status) SourceIndex() uint64 {
 			return index
 		}
 	}
-	return s.Index - members.EraLeap // where releases before 1.0 began an era
+	return s.Index - members.EraLeap // an era whose source names no index began a fixed leap after it
 }
 
 // Read returns the status of the state that q reads.
 func Read(ctx context.Context, q state.Querier) (s Status, err error) {
-	if in, err := state.InForce(ctx, q, schemaEras); !in {
-		return s, err
-	}
 	s.Held, err = state.Found(q.QueryRowContext(ctx, `SELECT idx, source, begun_ms FROM eras WHERE cause IN (?,?)
 		ORDER BY era DESC LIMIT 1`, FromBackup, FromDisk).Scan(&s.Index, &s.Source, state.Millis(&s.Time)))
 	if err != nil || !s.Held {
-		return s, err
-	}
-	if in, err := state.InForce(ctx, q, Schema); !in {
 		return s, err
 	}
 	s.Settled, err = state.Found(q.QueryRowContext(ctx, `SELECT resumed_ms = 0 FROM restores WHERE idx = ?`, s.Index).Scan(&s.Held))
@@ -89,9 +80,6 @@ func ErrRehearsal() *fault.Error {
 
 // EraIndex returns the first index after the newest restore or recovery, or 0.
 func EraIndex(ctx context.Context, q state.Querier) (uint64, error) {
-	if in, err := state.InForce(ctx, q, schemaEras); !in {
-		return 0, err
-	}
 	era, err := members.LastEra(ctx, q)
 	return era.Index, err
 }

@@ -9,9 +9,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Schema is the migration since which levels are stored. Before it, and without Module, this package's Apply functions do nothing.
-const Schema = 9520
-
 // until_ms is 0 for a restriction without an end.
 const schema = `
 CREATE TABLE restriction_levels (
@@ -26,9 +23,8 @@ CREATE TABLE restriction_levels (
 // Module returns the table.
 func Module() state.Module {
 	return state.Module{
-		Name: "restriction",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema,
-			Opens: "freezes, suspensions of nodes and legal holds keep the level from which they were placed"}},
+		Name:       "restriction",
+		Migrations: []state.Migration{{Number: 9520, SQL: schema}},
 		TenantData: []state.TenantData{{Tables: "restriction_levels.name", Readable: "The levels of freezes, suspensions and legal holds"}},
 	}
 }
@@ -53,9 +49,6 @@ func callerOf(a *state.Apply) Level {
 
 // Check refuses the command if its caller may not lift the restriction on a name.
 func (k Kind) Check(a *state.Apply, name string) error {
-	if !a.InForce(Schema) {
-		return nil
-	}
 	found, err := selectInForce(a.Context(), a.Querier(), `name = ?1 AND kind = ?3`, name, a.Now.UnixMilli(), string(k))
 	if err != nil || len(found) == 0 {
 		return err
@@ -65,9 +58,6 @@ func (k Kind) Check(a *state.Apply, name string) error {
 
 // Place records the caller's level. If the restriction has one already, it can only rise.
 func (k Kind) Place(a *state.Apply, name string, untilMs int64) error {
-	if !a.InForce(Schema) {
-		return nil
-	}
 	l := callerOf(a)
 	_, err := a.Exec(`INSERT INTO restriction_levels VALUES (?,?,?,?,?) ON CONFLICT (name, kind)
 		DO UPDATE SET scope = max(scope, excluded.scope), officer = max(officer, excluded.officer)`,
@@ -85,9 +75,6 @@ func (k Kind) Lift(a *state.Apply, name string) error {
 
 // Forget deletes the level of a restriction that has ended.
 func (k Kind) Forget(a *state.Apply, name string) error {
-	if !a.InForce(Schema) {
-		return nil
-	}
 	_, err := a.Exec(`DELETE FROM restriction_levels WHERE name = ? AND kind = ?`, name, string(k))
 	return err
 }

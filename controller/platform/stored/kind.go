@@ -62,8 +62,7 @@ func (k *Kind[T]) AddTo(m state.Module) state.Module {
 	m.TenantData = append(m.TenantData, state.TenantData{Tables: strings.Join(tables, " "), Readable: k.Readable, Protected: k.Protected})
 	others := m.DeleteTenant
 	m.DeleteTenant = func(a *state.Apply, tenant string) error {
-		// In earlier releases, only the modules that have a DeleteOrder announce what they delete.
-		if err := k.deleteTenant(a, tenant, m.DeleteOrder != 0 || a.InForce(state.ThoroughDeletion)); err != nil || others == nil {
+		if err := k.deleteTenant(a, tenant); err != nil || others == nil {
 			return err
 		}
 		return others(a, tenant)
@@ -71,8 +70,8 @@ func (k *Kind[T]) AddTo(m state.Module) state.Module {
 	return m
 }
 
-// Handle is state.HandleSince for a command that replies Empty. If the command is refused, its audit event has the type refused.
-func Handle[C proto.Message](r *state.Registry, schema int, refused events.Type, apply func(*state.Apply, C) error) {
+// Handle is state.Handle for a command that replies Empty. If the command is refused, its audit event has the type refused.
+func Handle[C proto.Message](r *state.Registry, refused events.Type, apply func(*state.Apply, C) error) {
 	state.Handle(r, func(a *state.Apply, c C) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, apply(a, c) })
 	if refused.Name != "" {
 		var command C

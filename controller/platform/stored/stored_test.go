@@ -47,9 +47,8 @@ func newFixture(t *testing.T) *fixture {
 			CREATE TABLE notes (name TEXT PRIMARY KEY, tenant TEXT, words TEXT,
 				create_ms INTEGER, update_ms INTEGER, revision INTEGER) STRICT;
 			CREATE TABLE comments (note TEXT PRIMARY KEY) STRICT`}},
-		Alterations: []state.Alteration{{Number: state.ThoroughDeletion}},
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, 9449, events.Type{Name: "note.change"},
+			stored.Handle(r, events.Type{Name: "note.change"},
 				func(a *state.Apply, _ *clusterv1.MeasureServiceLevels) error { return f.handler(a) })
 		},
 	}))

@@ -151,13 +151,11 @@ func (k *Kind[T]) deleteRows(a *state.Apply, name string) error {
 	return k.OnDelete(a, name)
 }
 
-func (k *Kind[T]) deleteTenant(a *state.Apply, tenant string, announce bool) error {
+func (k *Kind[T]) deleteTenant(a *state.Apply, tenant string) error {
 	names, err := state.Collect(a.Context(), a.Querier(), state.Text,
 		`SELECT name FROM `+k.Table+` WHERE `+state.Below("name")+` ORDER BY name`, resource.Tenant(tenant))
 	for _, name := range names {
-		if announce {
-			k.Announce(a, state.Deleted, name)
-		}
+		k.Announce(a, state.Deleted, name)
 		if err := k.deleteRows(a, name); err != nil {
 			return err
 		}

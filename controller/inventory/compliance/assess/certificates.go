@@ -33,7 +33,7 @@ var bodyFacts = map[string]string{"hybrid": noBody, "signature": noBody, "key_ty
 
 // foreignFacts are the facts that another CA's certificate lacks.
 var foreignFacts = map[string]string{"revocation_checked": "CSM does not fetch the revocation lists of other CAs",
-	"key_age": "CSM knows it for its own certificates, once the upgrade is finalized"}
+	"key_age": "CSM knows it for its own certificates"}
 
 // Certificates is the source of the inventory's certificates. It leaves out a node's replaced certificates, and CAs that
 // were only found in a truststore or a chain: a JVM's truststore alone holds over a hundred.

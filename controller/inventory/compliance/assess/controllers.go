@@ -8,7 +8,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
-	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/privatekeys"
@@ -130,7 +129,7 @@ func Settings(store *state.Store, c login.Config, approvals *approval.Approvals)
 		}
 		take(&Subject{Kind: catalog.System, Resource: name, Label: "the controllers", Exposure: guardsTenant,
 			Source: compliance.FromRecords,
-			Facts: catalog.Facts{"fips_mode": fips140.Enabled(), "audit_log": store.InForce(audit.Tree),
+			Facts: catalog.Facts{"fips_mode": fips140.Enabled(), "audit_log": true,
 				"audit_retention": retention.Audit, "ca_key_protection": protectionOf(system.ActiveRoot())}})
 		return nil
 	}

@@ -105,12 +105,6 @@ func TitleOf(document string) string {
 	return p.Title
 }
 
-// UsesProblem reports whether a document that Parse has accepted has the key problem, which earlier releases refuse.
-func UsesProblem(document string) bool {
-	p, _ := config.Text[Profile]("", []byte(document))
-	return slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.Problem != "" })
-}
-
 // Parse compiles a tenant's own profile. Its errors name lines of file.
 func Parse(id, file, document string) (*Profile, error) {
 	if err := CheckOwnID(id); err != nil {

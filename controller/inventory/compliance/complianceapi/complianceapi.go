@@ -121,9 +121,6 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 
 // standings returns the standing of each active tenant.
 func (s *service) standings(ctx context.Context) (map[string]compliance.Standing, error) {
-	if !s.env.Store.InForce(compliance.Schema) {
-		return nil, nil
-	}
 	tenants, err := s.tenants.List(ctx)
 	if err != nil {
 		return nil, err

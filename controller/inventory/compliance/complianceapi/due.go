@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -30,10 +29,6 @@ func isDue(now, assessed, runEnded time.Time, lastPass time.Duration) bool {
 
 // readRunEnds returns when the last migration or rotation of each tenant ended, by the tenant's ID.
 func readRunEnds(ctx context.Context, q state.Querier) (map[string]time.Time, error) {
-	if in, err := state.InForce(ctx, q, nodetarget.Since); !in {
-		return nil, err
-	}
-
 	ends := map[string]time.Time{}
 	_, err := state.Collect(ctx, q, func(row state.Scanner) (cluster string, err error) {
 		var ms int64

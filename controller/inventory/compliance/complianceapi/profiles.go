@@ -10,7 +10,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -69,9 +68,6 @@ func (s *service) profileRoutes(a *rest.API) {
 		func(ctx context.Context, name string, b ComplianceDocument) error {
 			if _, err := catalog.Parse(resource.Last(name), cmp.Or(b.File, resource.Last(name)), b.Document); err != nil {
 				return err
-			}
-			if catalog.UsesProblem(b.Document) && !s.env.Store.InForce(compliance.SchemaAttestations) {
-				return state.NotUpgraded("controllers of the previous release cannot read the key problem of a rule")
 			}
 			return s.propose(ctx, resource.Segment(name, "tenants"), &clusterv1.SetComplianceProfile{Name: name, Document: b.Document})
 		})

@@ -91,9 +91,6 @@ func (a Alert) Event(t events.Type) events.Event {
 	return e.With(DetailHeldBy, a.Silence).With(DetailRemedy, a.Remedy).With(DetailItems, strings.Join(a.Items, "\n"))
 }
 
-// Schema is the migration that alerts need, and SchemaNotices the one for reminders, silences, incidents and digests.
-const Schema, SchemaNotices = 961, 9530
-
 // Module returns the tables and commands of alerts, silences and digests.
 func Module() state.Module {
 	return Silences.AddTo(state.Module{
@@ -103,7 +100,7 @@ func Module() state.Module {
 			state.Redate("silences", "create_ms", "expire_ms"),
 			state.Redate("finding_digests", "until_ms"),
 		},
-		Migrations: []state.Migration{{Number: Schema, Opens: "alerts for health conditions and expiring certificates", SQL: `
+		Migrations: []state.Migration{{Number: 961, SQL: `
 CREATE TABLE alerts (
 	name TEXT NOT NULL PRIMARY KEY,
 	type TEXT NOT NULL,
@@ -117,7 +114,7 @@ CREATE TABLE alerts (
 	announce_ms INTEGER NOT NULL,
 	revision INTEGER NOT NULL,
 	warned BLOB
-) STRICT;`}, {Number: SchemaNotices, Opens: "reminders and silences of alerts, and digests of compliance findings", SQL: `
+) STRICT;`}, {Number: 9530, SQL: `
 CREATE TABLE alert_notices (
 	name TEXT NOT NULL PRIMARY KEY,
 	incident INTEGER NOT NULL,
@@ -125,11 +122,11 @@ CREATE TABLE alert_notices (
 	held_by TEXT NOT NULL
 ) STRICT;` + silenceTable + digestTable}},
 		Commands: func(r *state.Registry) {
-			stored.Handle(r, Schema, events.Type{}, func(a *state.Apply, c *clusterv1.ChangeAlert) error { return applyChange(a, c, nil) })
-			stored.Handle(r, SchemaNotices, events.Type{}, applyAnnouncement)
-			stored.Handle(r, SchemaNotices, silenceCreated, applySilence)
-			stored.Handle(r, SchemaNotices, silenceDeleted, stored.Deleter[*clusterv1.DeleteSilence](Silences))
-			stored.Handle(r, SchemaNotices, events.Type{}, applyDigest)
+			stored.Handle(r, events.Type{}, func(a *state.Apply, c *clusterv1.ChangeAlert) error { return applyChange(a, c, nil) })
+			stored.Handle(r, events.Type{}, applyAnnouncement)
+			stored.Handle(r, silenceCreated, applySilence)
+			stored.Handle(r, silenceDeleted, stored.Deleter[*clusterv1.DeleteSilence](Silences))
+			stored.Handle(r, events.Type{}, applyDigest)
 		},
 		TenantData: []state.TenantData{
 			{Tables: "alerts alert_notices", Readable: "Open alerts", Kept: "an alert is deleted when it resolves"},
@@ -138,7 +135,7 @@ CREATE TABLE alert_notices (
 	})
 }
 
-// An alert without a notice is older than SchemaNotices, and has paged once.
+// An alert without a notice was stored by ChangeAlert, and has paged once.
 const selectAlerts = `SELECT name, type, resource, severity, peak, summary, remedy, items, create_ms, announce_ms, revision,
 	warned, coalesce(incident, 1), coalesce(silence, ''), coalesce(held_by, '') FROM alerts LEFT JOIN alert_notices USING (name) `
 
@@ -171,7 +168,7 @@ func applyAnnouncement(a *state.Apply, n *clusterv1.AnnounceAlert) error {
 	return err
 }
 
-// applyChange gets no announcement n before SchemaNotices.
+// applyChange gets no announcement n from the command ChangeAlert.
 func applyChange(a *state.Apply, c *clusterv1.ChangeAlert, n *clusterv1.AnnounceAlert) error {
 	a.Routine()
 	old, err := scanAlert(a.QueryRow(selectAlerts+`WHERE name = ?`, c.Name))

@@ -68,7 +68,7 @@ type comparison struct {
 // compare completes a change from its members, of which there is at least one.
 func compare(old Alert, c *clusterv1.ChangeAlert, members []member) comparison {
 	out, levels := comparison{old: old, change: c, members: members}, old.levels()
-	// Earlier releases stored no members of a condition.
+	// An older row of a condition has no members.
 	inherited := old.Name != "" && len(old.warned) == 0 && members[0].severity <= old.Severity
 	for _, m := range members[:min(len(members), maxWarned)] {
 		if level, known := levels[m.key]; !inherited && (!known || m.level < level) {
@@ -145,16 +145,8 @@ func announce(ctx context.Context, store *state.Store, log state.Log, all []comp
 	}
 	for _, c := range all {
 		c.change.Summary, c.change.Remedy = fit(c.change.Summary, 2048), fit(c.change.Remedy, 2048)
-		p := state.Proposal{Actor: "system"}
-		if !store.InForce(SchemaNotices) {
-			if c.differs() {
-				p.Command = c.change
-			}
-		} else if n := announcement(c, active, d, now); n != nil {
-			p.Command = n
-		}
-		if p.Command != nil && ctx.Err() == nil {
-			_, failed := log.Propose(ctx, p)
+		if n := announcement(c, active, d, now); n != nil && ctx.Err() == nil {
+			_, failed := log.Propose(ctx, state.Proposal{Actor: "system", Command: n})
 			err = cmp.Or(err, failed)
 		}
 	}

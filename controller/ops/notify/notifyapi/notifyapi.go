@@ -92,9 +92,6 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			{Name: "announce a disk that takes no writes", AfterRestore: feature.Live, Every: time.Second, Run: n.WatchDisk(d.CannotWrite).Run},
 			{Name: "send digests and delete expired silences", AfterRestore: feature.Live, Leader: true, Every: time.Minute,
 				Run: func(ctx context.Context) error {
-					if !env.Store.InForce(alert.SchemaNotices) {
-						return nil
-					}
 					now := env.Clock.Now()
 					return errors.Join(alert.DeleteExpiredSilences(ctx, env.Store, env.Log, env.Store.SteadyTime(now)),
 						alert.RecordDigests(ctx, env.Store, env.Log, now))
@@ -109,9 +106,6 @@ func paced(n *notify.Notifier, name string, times time.Duration, run func(contex
 	var ended time.Time
 	var took time.Duration
 	return feature.Loop{Name: name, AfterRestore: feature.Live, Leader: true, Every: time.Second, Run: func(ctx context.Context) error {
-		if !n.Store.InForce(alert.Schema) {
-			return nil
-		}
 		settings, err := n.Settings(ctx)
 		if err != nil || n.Clock.Since(ended) < max(min(settings.Delays.Raise, time.Minute)/times,
 			min(20*took, time.Minute)) {

@@ -10,7 +10,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	"github.com/cassandra-security-manager/csm/internal/duration"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -87,8 +86,6 @@ func (s *api) createSilence(ctx context.Context, name string, b NewSilence) erro
 	case health.KindOf(b.AlertType).OfSystem() && events.TenantOf(about) != "":
 		return fault.New(fault.Invalid, "bad-alert-type", "an alert of type %.80q belongs to no tenant or cluster", b.AlertType).
 			Do("name the silence system/%s, without -c", resource.Last(name))
-	case !n.Store.InForce(alert.SchemaNotices):
-		return state.NotUpgraded("alerts can be silenced once the upgrade is finalized")
 	case b.AlertType != "":
 		err = alert.CheckType(ctx, n.Store, b.AlertType)
 	}

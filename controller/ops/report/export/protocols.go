@@ -20,7 +20,7 @@ func (b *bom) addPort(p inventory.Port) error {
 		if b.protocols[version] == nil {
 			b.protocols[version] = &protocol{suites: map[string]bool{}}
 		}
-		// Results of earlier releases have only the first suite and the weak ones.
+		// Older stored results have only the first suite and the weak ones.
 		suites := slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Suites, p.WeakSuites, strings.Fields(p.Suite)))))
 		suites = probe.SuitesOf(version, suites)
 		v, extent := b.protocols[version], "suites, possibly more: "

@@ -11,9 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Schema is the migration from which on daily figures are kept.
-const Schema = 1021
-
 // DaysKept covers two audit periods of twelve months.
 const DaysKept = 800
 
@@ -38,7 +35,7 @@ type DailyFigures struct {
 func Module() state.Module {
 	return state.Module{
 		Name:       "trend",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "daily figures for trends (csm report run posture)"}},
+		Migrations: []state.Migration{{Number: 1021, SQL: schema}},
 		Commands:   func(r *state.Registry) { state.Handle(r, applyRecord) },
 		TenantData: []state.TenantData{{Tables: "daily_figures.tenant", Readable: "Daily figures for trends"}},
 	}

@@ -91,7 +91,7 @@ func ReadReport(ctx context.Context, q state.Querier, era uint64) (r Report, err
 
 // LackingRestore returns the newest restore if a part of its record was missing. Otherwise the status is zero.
 func LackingRestore(ctx context.Context, q state.Querier) (none restored.Status, _ error) {
-	if isKept, err := state.InForce(ctx, q, Reports.Number); !isKept {
+	if isKept, err := state.InForce(ctx, q, state.Release13); !isKept {
 		return none, err
 	}
 	status, err := restored.Read(ctx, q)
@@ -167,7 +167,7 @@ func (r *Repeater) apply(a *state.Apply, _ *clusterv1.EndAccessAgain) (*clusterv
 			r.report.Problems = append(r.report.Problems, err.Error())
 		}
 	}
-	if len(r.pending) > 0 || !a.InForce(Reports.Number) {
+	if len(r.pending) > 0 || !a.InForce(state.Release13) {
 		return &clusterv1.Empty{}, nil
 	}
 
