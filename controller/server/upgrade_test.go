@@ -3,9 +3,9 @@ package server
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
@@ -23,10 +23,9 @@ func TestEveryChangeOfTheSchemaSaysWhatItOpens(t *testing.T) {
 	if err != nil || len(pending) == 0 {
 		t.Fatal(pending, err)
 	}
-	serving := []int{3, 410, 910} // the progress of a copied table, the keys that 411 blocks, and the table that 911 fills
 	for _, n := range pending {
-		if len(store.Opens([]int{n})) == 0 && !slices.Contains(serving, n) {
-			t.Errorf("change %d of the schema says nothing: set Opens, or name it here if it only serves another one", n)
+		if n > state.Floor && len(store.Opens([]int{n})) == 0 {
+			t.Errorf("change %d of the schema says nothing: set Opens", n)
 		}
 	}
 }

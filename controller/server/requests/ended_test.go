@@ -8,7 +8,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -196,19 +195,6 @@ func TestIssuingTakesNoSecondRoundTrip(t *testing.T) {
 	l.eve.ok(201, l.post(issuePath, l.issueBody()))
 	if got := l.w.Quorum.Looks() - before; got != 0 {
 		t.Errorf("got %d questions to the leader, want none", got)
-	}
-}
-
-func TestIssuingAsksTheLeaderFirstUntilTheUpgradeIsFinalized(t *testing.T) {
-	l := newLagging(t, resttest.Options{Unfinalized: true})
-	l.w.Log.UpgradeTo(t, state.Release12-1)
-	l.useKey()
-	l.eve.ok(201, l.post(issuePath, l.issueBody()))
-
-	before := l.w.Quorum.Looks()
-	l.eve.ok(201, l.post(issuePath, l.issueBody()))
-	if got := l.w.Quorum.Looks() - before; got != 1 {
-		t.Errorf("got %d questions to the leader, want 1", got)
 	}
 }
 

@@ -106,15 +106,6 @@ func TestAViewersCertificateIsRenewedUntilItIsRevoked(t *testing.T) {
 	v.refused(401, "untrusted-peer", renew())
 }
 
-func TestAnAdministratorsCertificateIsNotRenewedBeforeTheUpgradeIsFinalized(t *testing.T) {
-	w := resttest.Start(t, resttest.Options{Unfinalized: true})
-	ada := as(t, w, &w.Ada)
-	ada.refused(403, "not-renewable", ada.do("POST", "/v1/whoami:renew", renewalBody(t, w.Ada)))
-	w.Pass(31 * day)
-	ada.refused(401, "untrusted-peer", ada.get("/v1/whoami"))
-	ada.refused(403, "not-renewable", ada.do("POST", "/v1/whoami:renew", renewalBody(t, w.Ada)))
-}
-
 func TestAControllerWhoseClockIsWrongSendsPeopleElsewhere(t *testing.T) {
 	var wrong error
 	w := resttest.New(t, func(d *rest.Deps, _ *server.Services) { d.JudgeClock = func() error { return wrong } })

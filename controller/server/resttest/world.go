@@ -70,7 +70,7 @@ type World struct {
 
 // Options select the World that Start builds. All are optional.
 type Options struct {
-	// Unfinalized leaves only the first release's schema in force, as in the middle of an upgrade.
+	// Unfinalized leaves state.Release13 out of force, as in the middle of an upgrade.
 	Unfinalized bool
 	// Configure edits the configuration, the seal or Vault before the services are wired.
 	Configure func(*server.Base)

@@ -39,7 +39,7 @@ func (b *bench) auditLog(ctx context.Context) error {
 	if b.short {
 		size = 10_000
 	}
-	m, err := openMachine(ctx, filepath.Join(b.work, "large"), true)
+	m, err := openMachine(ctx, filepath.Join(b.work, "large"))
 	if err != nil {
 		return err
 	}
@@ -64,8 +64,8 @@ type anyIssuer struct{}
 
 func (anyIssuer) CheckIssuer(*state.Apply, *clusterv1.RecordCertificate) error { return nil }
 
-// openMachine returns a state with audit events, or with the audit rows of the releases before them.
-func openMachine(ctx context.Context, dir string, withEvents bool) (*machine, error) {
+// openMachine returns a state with the ledger and the audit log.
+func openMachine(ctx context.Context, dir string) (*machine, error) {
 	store, err := state.Open(ctx, state.Options{Dir: dir, ClusterID: "bench", NodeID: "csm1",
 		Modules: []state.Module{members.Module(), ledger.Module(anyIssuer{}), audit.Module()}})
 	if err != nil {
@@ -74,7 +74,7 @@ func openMachine(ctx context.Context, dir string, withEvents bool) (*machine, er
 	m := &machine{Store: store, dir: dir}
 	pending, err := store.Pending(ctx)
 	for _, n := range pending {
-		if err == nil && (withEvents || n != state.AuditEvents && n != audit.Tree) {
+		if err == nil {
 			_, err = m.Propose(ctx, state.Proposal{Command: &clusterv1.ChangeSchema{Number: uint32(n)}, Actor: "system"})
 		}
 	}
@@ -136,56 +136,29 @@ func (m *machine) issue(ctx context.Context, n int) (time.Duration, error) {
 	return after.CPU - before.CPU, errors.Join(err, usageErr)
 }
 
-// auditCost compares the state machine with and without audit events, turn by turn. A running controller cannot turn them
-// off, so the difference is set against the processor time of a certificate on three real voters.
+// auditCost measures the state machine's processor time for a certificate and its audit event.
 func (b *bench) auditCost(ctx context.Context) error {
-	const voters = 3
 	turns, each := 20, 3000
 	if b.short {
 		turns, each = 2, 500
 	}
-	var machines [2]*machine
-	var cpu [2]time.Duration
-	for i := range machines {
-		m, err := openMachine(ctx, filepath.Join(b.work, fmt.Sprint("cost", i)), i == 1)
-		if err != nil {
-			return err
-		}
-		defer m.Close()
-		machines[i] = m
-	}
-	for turn := range 2 * turns {
-		took, err := machines[turn%2].issue(ctx, each)
-		if err != nil {
-			return err
-		}
-		cpu[turn%2] += took / time.Duration(turns*each)
-	}
-	whole, err := b.certificateCPU(ctx, voters)
+	m, err := openMachine(ctx, filepath.Join(b.work, "cost"))
 	if err != nil {
 		return err
 	}
-	loss := 100 * voters * float64(cpu[1]-cpu[0]) / float64(whole)
-	b.add(figure{Name: "state machine's CPU for a certificate, with audit events and tree", Value: ms(cpu[1]), Unit: "ms",
-		Peer: "with the audit rows of earlier releases", PeerValue: num(ms(cpu[0])), Load: "batches of 8 commands, in process"})
-	b.add(figure{Name: "issuing lost to audit events", Value: loss, Unit: "%", Goal: "< 5", Holds: yes(loss < 5),
-		Load: fmt.Sprintf("that difference on %d voters, of the %.2f ms of CPU for a P-384 certificate with %d clients",
-			voters, ms(whole), most)})
-	return nil
-}
+	defer m.Close()
 
-func (b *bench) certificateCPU(ctx context.Context, voters int) (time.Duration, error) {
-	p, release, err := b.plane(ctx, "voters", voters)
-	if err != nil {
-		return 0, err
+	var cpu time.Duration
+	for range turns {
+		took, err := m.issue(ctx, each)
+		if err != nil {
+			return err
+		}
+		cpu += took / time.Duration(turns*each)
 	}
-	defer release()
-	csrs, err := requests()
-	if err := errors.Join(err, b.authority(ctx, p)); err != nil {
-		return 0, err
-	}
-	r, err := turn{call: issue(p, csrs), usage: spent(p)}.drive(ctx, most, b.phase())
-	return r.cpu, err
+	b.add(figure{Name: "state machine's CPU for a certificate, with audit events and tree", Value: ms(cpu), Unit: "ms",
+		Load: "batches of 8 commands, in process"})
+	return nil
 }
 
 const auditActors = 1000

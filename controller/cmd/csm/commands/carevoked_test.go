@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -60,22 +59,17 @@ func TestRevokingACAIsAsGuardedAsRetiringIt(t *testing.T) {
 
 func TestARevokedCASignsNothingAndItsRemedyWorks(t *testing.T) {
 	t.Parallel()
-	for _, unfinalized := range []bool{false, true} {
-		u := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: unfinalized}))
-		u.ok(u.issueIn("default", "internal"))
-		u.revokeCA("internal", "eu-1", "keyCompromise")
-		u.says(3, u.issueIn("default", "internal"), "internal/eu-1 is revoked", "csm ca rekey")
-		u.prints(3, "ca renew internal/eu-1 --reason again --dry-run", "is revoked")
-		u.prints(0, "ca get internal", "revoked")
-		u.follow("ca rekey")
-		u.ok(u.issueIn("default", "internal"))
-		if unfinalized { // it has no bulk revocation
-			continue
-		}
-		u.follow("certificate revoke")
-		if out := u.run("doctor", "-o", "json").out; strings.Contains(out, "authority-revoked") {
-			t.Errorf("the remedies leave the condition:\n%s", out)
-		}
+	u := newUser(t)
+	u.ok(u.issueIn("default", "internal"))
+	u.revokeCA("internal", "eu-1", "keyCompromise")
+	u.says(3, u.issueIn("default", "internal"), "internal/eu-1 is revoked", "csm ca rekey")
+	u.prints(3, "ca renew internal/eu-1 --reason again --dry-run", "is revoked")
+	u.prints(0, "ca get internal", "revoked")
+	u.follow("ca rekey")
+	u.ok(u.issueIn("default", "internal"))
+	u.follow("certificate revoke")
+	if out := u.run("doctor", "-o", "json").out; strings.Contains(out, "authority-revoked") {
+		t.Errorf("the remedies leave the condition:\n%s", out)
 	}
 }
 

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -145,21 +144,5 @@ func TestTheLengthOfACommonNameIsCountedInCharacters(t *testing.T) {
 	}
 	if _, c := u.issued(string(certificate.EncodeRequest(der))); !strings.Contains(c["subject"].(string), name) {
 		t.Errorf("subject %s", c["subject"])
-	}
-}
-
-func TestRevokingACompromisedKeyWarnsWhileTheUpgradeIsNotFinalized(t *testing.T) {
-	t.Parallel()
-	old := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
-	for _, c := range []struct {
-		u     user
-		why   string
-		warns bool
-	}{{old, "keyCompromise", true}, {old, "superseded", false}, {newUser(t), "keyCompromise", false}} {
-		_, issued := c.u.issued(c.u.w.CSR("app.example"))
-		r := c.u.ok(c.u.run("certificate", "revoke", issued["name"].(string), "--why", c.why, "--yes"))
-		if strings.Contains(r.err, "finalize-upgrade") != c.warns {
-			t.Errorf("%s, want a warning: %t\n%s", c.why, c.warns, r.err)
-		}
 	}
 }

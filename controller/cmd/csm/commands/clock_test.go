@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/outage"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -106,7 +105,6 @@ func TestWhatWasSignedInTheFutureIsValidAfterTheCorrection(t *testing.T) {
 func TestAStateClockThatIsStuckAheadStopsNoIssuingDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
 	u := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
-	u.w.Log.UpgradeTo(t, state.Release12)
 	u.w.Log.Clock.Advance(time.Hour)
 	u.prints(0, issueTill+"ahead.pem")
 

@@ -3,14 +3,10 @@
 package commands_test
 
 import (
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
-	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 func TestACloneWithTheSameNameDoesNotEndAFailure(t *testing.T) {
@@ -70,41 +66,4 @@ func TestAnApplicationAtItsLimitOfHoldersRaisesAnAlert(t *testing.T) {
 	u.prints(0, "app holder dismiss --yes "+u.holderAt("a.pem"))
 	u.settleAlerts()
 	u.omits("notify alerts", "holder-failing")
-}
-
-func TestFinalizingNamesTheAccessThatItEnds(t *testing.T) {
-	t.Parallel()
-	u := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
-	u.w.Quorum.Upgrades(consensus.Upgrade{Phase: consensus.UpgradeWaiting, Pending: []int{holder.Schema}, Since: u.w.Log.Clock.Now()})
-	pending, err := u.w.Log.Store.Pending(t.Context())
-	u.must(err)
-	for _, number := range pending[:slices.Index(pending, holder.Schema)] {
-		for !u.w.Log.Store.InForce(number) { // copying a table takes several steps
-			u.w.Log.Must(t, &clusterv1.ChangeSchema{Number: uint32(number)})
-		}
-	}
-
-	u.prints(0, "app create orders --dns orders.example --ca internal --self-renewal")
-	u.operatorWithKey("dev").requestPEM("leaver.pem")
-	u.requestPEM("leaked.pem")
-	u.requestPEM("fine.pem")
-	leaked := u.sumIn("leaked.pem")
-	for _, file := range []string{"~/leaver.pem", "~/leaked.pem", "~/fine.pem"} {
-		u.refreshes(0, file+" --force", "true")
-	}
-	u.confirms("user disable dev")
-	u.prints(0, "certificate revoke --yes --why keyCompromise "+leaked)
-
-	plan := u.ok(u.run("system", "finalize-upgrade", "--reason", "test", "--dry-run")).err
-	u.wantText(plan, "revokes: the certificate "+u.sumIn("leaked.pem")[:12],
-		"stops: any self-renewal of the certificate "+u.sumIn("leaver.pem")[:12], "user:dev requested it")
-	if fine := u.sumIn("fine.pem")[:12]; hasText(plan, fine) {
-		t.Errorf("got a plan that names %s, want only the affected certificates:\n%s", fine, plan)
-	}
-
-	u.w.Log.Upgrade(t)
-	u.w.RunLoop(revokeExposed)
-	u.prints(0, "certificate get "+u.sumIn("leaked.pem"), "keyCompromise")
-	u.refreshes(3, "~/leaver.pem", "true", "disabled or deleted")
-	u.refreshes(0, "~/fine.pem --force", "true")
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 )
 
@@ -129,10 +128,9 @@ func TestAPersonsPageShowsHerGroupsAndTheKeysThatSheHasSeen(t *testing.T) {
 	ada.prints(0, "user get bob", "through group:ops", "has seen")
 }
 
-func TestTheDoctorListsPeopleWhomRelease12EndedByHalf(t *testing.T) {
+func TestTheDoctorListsPeopleWhoWereEndedByHalfBeforeTheUpgrade(t *testing.T) {
 	t.Parallel()
 	ada := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
-	ada.w.Log.UpgradeTo(t, state.Release12)
 	for _, name := range []string{"bob", "eve", "sam"} {
 		ada.prints(0, "user create "+name+" --no-password")
 		ada.holding(name, "viewer", rest.SystemScope)

@@ -18,7 +18,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -91,21 +90,6 @@ func TestAFileWithSeveralRevocationListsIsRefused(t *testing.T) {
 	}
 	u.exits(4, u.run("ca", "get", "ring"))
 	u.ok(u.run(append(args, u.joined(crl))...))
-}
-
-func TestBulkRevocationIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
-	t.Parallel()
-	u := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
-	file, c := u.issued(u.w.CSR("app.example"))
-	for _, args := range [][]string{{"--public-key", file, "--yes"}, {"--issuer", "internal/eu-1", "--dry-run"}} {
-		r := u.exits(5, u.run(append([]string{"certificate", "revoke"}, args...)...))
-		if !strings.Contains(r.err, "nothing was revoked") || !strings.Contains(r.err, "finalize-upgrade") {
-			t.Errorf("%v: %s", args, r.err)
-		}
-	}
-	if why := u.reason(c); why != nil {
-		t.Errorf("revoked for %v", why)
-	}
 }
 
 // cutOff is a controller that is too far behind to sign lists.

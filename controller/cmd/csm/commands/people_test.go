@@ -4,24 +4,19 @@ package commands_test
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	goldap "github.com/go-ldap/ldap/v3"
 
-	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/directory"
 	"github.com/cassandra-security-manager/csm/controller/access/ldap"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/logintest"
-	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	harness "github.com/cassandra-security-manager/csm/test/harness/directory"
 )
@@ -34,7 +29,7 @@ type corp struct {
 	ldap *harness.OpenLDAP
 }
 
-func withCorp(t *testing.T, finalized bool) corp {
+func withCorp(t *testing.T) corp {
 	t.Parallel()
 	s, err := harness.StartOpenLDAP(t.Context(), t.TempDir())
 	if err != nil {
@@ -46,24 +41,14 @@ func withCorp(t *testing.T, finalized bool) corp {
 		Users: ldap.Users{Base: harness.People, LoginAttributes: []string{"mail"}}, Groups: ldap.Groups{Base: harness.Groups}}
 	var problems config.Problems
 	source.Check(&problems, "ldap[0]", map[string]bool{})
-	c := corp{newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: !finalized, Change: func(_ *rest.Deps, s *server.Services) {
+	c := corp{newUserOf(t, resttest.Start(t, resttest.Options{Change: func(_ *rest.Deps, s *server.Services) {
 		s.Config.LDAP, s.Config.Login.MaxFailures = []ldap.Config{source}, 3
 		s.Logins = login.New(s.Env, s.Config.Login, s.Keyring, logintest.Cheap)
 	}})), s}
-	c.finalizeBelow(person.Schema)
 	c.must(errors.Join(problems.Err(), s.AddUser("rita", password), harness.Set(s.Admin, harness.UserDN("rita"), "mail", "rita@example.net"),
 		s.AddGroup("dbas", harness.UserDN("rita"), harness.UserDN("rita.new"))))
 	c.prints(0, "access grant administrator group:corp/dbas")
 	return c
-}
-
-func (c corp) finalizeBelow(limit int) {
-	for _, n := range c.w.Log.Store.Known() {
-		for n < limit && !c.w.Log.Store.InForce(n) {
-			_, err := c.w.Log.Propose(c.t.Context(), state.Proposal{Actor: "system", Command: &clusterv1.ChangeSchema{Number: uint32(n)}})
-			c.must(err)
-		}
-	}
 }
 
 func (c corp) logIn(code int, name string, parts ...string) user {
@@ -84,7 +69,7 @@ func (c corp) requestOf(u user) string {
 }
 
 func TestARenamedUserKeepsEverythingAndTheOldNameNothing(t *testing.T) {
-	c := withCorp(t, true)
+	c := withCorp(t)
 	rita := c.logIn(0, "corp/rita")
 	c.prints(0, "access grant auditor corp/rita --system --ttl 7d")
 	c.prints(0, "group add night corp/rita")
@@ -109,23 +94,8 @@ func TestARenamedUserKeepsEverythingAndTheOldNameNothing(t *testing.T) {
 	c.omits("report schedule list -o json", `"problem"`)
 }
 
-func TestARenameEscapesNothingBeforeOrAfterTheUpgrade(t *testing.T) {
-	c := withCorp(t, false)
-	id := c.requestOf(c.logIn(0, "corp/rita"))
-	c.renameRita()
-	c.logIn(0, "corp/rita.new").prints(3, "approval approve "+id+" --yes", "your own request")
-	c.prints(0, "user disable corp/rita", "the same person's account user:corp/rita.new")
-	c.logIn(7, "corp/rita.new", "disabled")
-
-	c.finalizeBelow(access.SchemaExpiry + 1)
-	c.logIn(7, "corp/rita.new", "disabled")
-	c.prints(4, "user get corp/rita")
-	c.prints(0, "user enable corp/rita.new")
-	c.logIn(0, "corp/rita.new")
-}
-
 func TestAllNamesOfAUserShareOneLock(t *testing.T) {
-	c := withCorp(t, true)
+	c := withCorp(t)
 	c.logIn(0, "corp/rita")
 	for _, name := range []string{"rita@example.net", "rita", "Rita@Example.net"} {
 		c.anonymous().typing(otherPassword).prints(7, "login corp/"+name+" --password-stdin")
@@ -138,7 +108,7 @@ func TestAllNamesOfAUserShareOneLock(t *testing.T) {
 }
 
 func TestLinkedAccountsAreOnePersonInApprovals(t *testing.T) {
-	c := withCorp(t, true)
+	c := withCorp(t)
 	approve := "approval approve " + c.requestOf(c.logIn(0, "corp/rita")) + " --yes"
 	c.typing(password).prints(0, "user create rita --password-stdin --email Rita@example.net")
 	c.prints(0, "access grant security-officer rita")
@@ -153,7 +123,7 @@ func TestLinkedAccountsAreOnePersonInApprovals(t *testing.T) {
 }
 
 func TestTheSweepStopsWhatActsForALeaver(t *testing.T) {
-	c := withCorp(t, true)
+	c := withCorp(t)
 	rita := c.logIn(0, "corp/rita")
 	rita.prints(0, "report schedule set daily --report expiry --every day")
 	rita.prints(0, "trust-rule create deploy --issuer https://gitlab.com --claim project_id=7 --role viewer")
@@ -190,23 +160,18 @@ func TestTheSweepStopsWhatActsForALeaver(t *testing.T) {
 }
 
 func TestTheLastAdministratorCanLogIn(t *testing.T) {
-	t.Parallel()
-	for _, finalized := range []bool{false, true} {
-		t.Run(fmt.Sprint("finalized=", finalized), func(t *testing.T) {
-			c := withCorp(t, finalized)
-			const resign, refusal = "access revoke administrator certificate:ada --system", "without an administrator"
-			c.prints(0, "user create ci --no-password")
-			for _, subject := range []string{"ci", "group:crop/dbas", "corp/nobody", "group:corp/dbas"} {
-				c.prints(0, "access grant administrator "+subject+" --system")
-			}
-			c.prints(3, resign, refusal)
-			c.logIn(0, "corp/rita")
-			c.prints(0, resign+" --dry-run")
-			c.w.Pass(31 * 24 * time.Hour) // ada's certificate expires
-			rita := c.logIn(0, "corp/rita")
-			rita.prints(3, "user disable corp/rita", refusal)
-			rita.prints(3, "user delete corp/rita --yes", refusal)
-			rita.prints(3, "access revoke administrator group:corp/dbas --system", refusal)
-		})
+	c := withCorp(t)
+	const resign, refusal = "access revoke administrator certificate:ada --system", "without an administrator"
+	c.prints(0, "user create ci --no-password")
+	for _, subject := range []string{"ci", "group:crop/dbas", "corp/nobody", "group:corp/dbas"} {
+		c.prints(0, "access grant administrator "+subject+" --system")
 	}
+	c.prints(3, resign, refusal)
+	c.logIn(0, "corp/rita")
+	c.prints(0, resign+" --dry-run")
+	c.w.Pass(31 * 24 * time.Hour) // ada's certificate expires
+	rita := c.logIn(0, "corp/rita")
+	rita.prints(3, "user disable corp/rita", refusal)
+	rita.prints(3, "user delete corp/rita --yes", refusal)
+	rita.prints(3, "access revoke administrator group:corp/dbas --system", refusal)
 }

@@ -181,7 +181,7 @@ func TestARestoredMigrationTellsItsNodesNothing(t *testing.T) {
 	}
 	u.prints(0, start())
 	u.beginEra("restore")
-	tells("after a restore by an earlier release", true)
+	tells("in an era whose cause begins no hold", true)
 	u.beginEra(restored.FromBackup)
 	u.beginEra("recover")
 	tells("during the hold", false)

@@ -10,9 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -90,29 +88,6 @@ func TestALeafThatEndsWithItsIntermediateIsReported(t *testing.T) {
 	n.answers(0, "accepted", leaf, n.issuing.Certificate)
 	n.install(leaf)
 	n.wantCondition("cql-ca-expires", "critical")
-}
-
-func TestOrdersKeepTheRulesOfTheLastReleaseUntilTheUpgradeIsFinalized(t *testing.T) {
-	t.Parallel()
-	w := resttest.Start(t, resttest.Options{Unfinalized: true})
-	w.Log.UpgradeTo(t, orders.SchemaWithdrawals-1)
-	n := newOrderingNode(newUserOf(t, w), "person")
-	n.install(n.underEndingCA())
-
-	renewed := n.file("renewed.pem", string(certificate.EncodePEM(n.root.Certify(n.issuing, nil).Certificate)))
-	if r := n.run("ca", "answer", "corp", renewed); !hasText(r.err, "cannot replace the chain") {
-		t.Errorf("a renewed intermediate: got %q and %q, want a refusal", r.out, r.err)
-	}
-	n.revokeCertificateOf(n.issuing.Certificate)
-	if n.ordersNow() {
-		t.Error("got an order after the revocation of the intermediate, want none yet")
-	}
-
-	n.w.Pass(25 * time.Hour)
-	n.mustOrder()
-	n.confirms("node suspend prod/n1 --reason stolen")
-	n.w.RunLoop(reviewOrders)
-	n.prints(0, "ca orders corp --out-dir ~/requests", "open", "is suspended", "nothing was written")
 }
 
 func TestAnAnswerWhoseChainHasEndedIsOrderedAgain(t *testing.T) {

@@ -135,32 +135,27 @@ func TestARestoreLeavesAGatewayReady(t *testing.T) {
 
 func TestTheOrdersOfADeletedClusterArePruned(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		schema, want int
-	}{"finalized": {state.Release12, 0}, "not finalized": {state.Release12 - 1, 1}} {
-		w := resttest.Start(t, resttest.Options{Unfinalized: true})
-		w.Log.UpgradeTo(t, c.schema)
-		n := newOrderingNode(newUserOf(t, w), "person")
-		w.Cluster("other")
-		n.mustOrder()
-		wantOrders := func(when string, want int) {
-			got, err := state.Read(t.Context(), w.Log.Store, func(ctx context.Context, q state.Querier) (count int, err error) {
-				err = q.QueryRowContext(ctx, `SELECT count(*) FROM signer_orders`).Scan(&count)
-				return count, err
-			})
-			n.must(err)
-			if got != want {
-				t.Errorf("%s, %s: got %d orders, want %d", name, when, got, want)
-			}
+	w := resttest.Start(t, resttest.Options{})
+	n := newOrderingNode(newUserOf(t, w), "person")
+	w.Cluster("other")
+	n.mustOrder()
+	wantOrders := func(when string, want int) {
+		got, err := state.Read(t.Context(), w.Log.Store, func(ctx context.Context, q state.Querier) (count int, err error) {
+			err = q.QueryRowContext(ctx, `SELECT count(*) FROM signer_orders`).Scan(&count)
+			return count, err
+		})
+		n.must(err)
+		if got != want {
+			t.Errorf("%s: got %d orders, want %d", when, got, want)
 		}
-
-		n.confirms("node remove prod/n1 --reason gone")
-		n.confirms("node forget prod/n1 --reason gone")
-		n.confirms("cluster forget prod --reason gone")
-		wantOrders("on the same day", 1)
-
-		w.Pass(25 * time.Hour)
-		n.confirms("cluster forget other --reason gone")
-		wantOrders("a day later", c.want)
 	}
+
+	n.confirms("node remove prod/n1 --reason gone")
+	n.confirms("node forget prod/n1 --reason gone")
+	n.confirms("cluster forget prod --reason gone")
+	wantOrders("on the same day", 1)
+
+	w.Pass(25 * time.Hour)
+	n.confirms("cluster forget other --reason gone")
+	wantOrders("a day later", 0)
 }

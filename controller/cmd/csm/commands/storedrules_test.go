@@ -10,7 +10,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// stored records a policy or a template as an earlier release did.
+// stored records a policy or a template without the checks of a new one.
 func (u user) stored(c *clusterv1.SetRules) {
 	u.t.Helper()
 	c.Tenant = "default"
