@@ -73,7 +73,7 @@ func (s *system) propose(c proto.Message) {
 
 func (s *system) record(n int) {
 	for chunk := range slices.Chunk(slices.Repeat([]events.Event{{Type: "test.run", Result: events.OK}}, n), 200) {
-		s.must(state.AppendEvents(s.Store, s)(s.t.Context(), "", chunk))
+		s.must(state.AppendEvents(s)(s.t.Context(), "", chunk))
 	}
 }
 

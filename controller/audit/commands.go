@@ -3,6 +3,7 @@ package audit
 import (
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	v1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -175,7 +176,8 @@ var tracked = []state.TrackedTable{
 
 // Types returns the types of the events that this package describes or records.
 func Types() []events.Type {
-	all := []events.Type{vaultUse, keyAdded, forkFound, clockJumped, state.ClockConfirmed, Exported, events.Overflow, state.MissingRow}
+	all := []events.Type{vaultUse, keyAdded, forkFound, clockJumped, state.ClockConfirmed, Exported, events.Overflow,
+		conversion.MissingRow, conversion.Converted, conversion.TailRefused}
 	for _, c := range commandTypes {
 		if c.Doc != "" { // the others share the type before them
 			all = append(all, c.Type)

@@ -142,7 +142,7 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 	s.Env = feature.Env{Controller: name, Region: region, SystemID: b.Installation.SystemID, DataDir: b.Config.DataDir, IsTrial: b.Config.IsTrial,
 		Store: store, Log: s.Log, Quorum: quorum, WhileOnDuty: s.Router.WhileOnDuty, Clock: b.Clock, Logger: b.Logger,
 		Jobs:   jobs.New(jobs.Options{Controller: name, Store: store, Log: s.Log, Clock: b.Clock, Logger: b.Logger, Serves: s.Router.Serves}),
-		Events: events.NewRecorder(audit.WithoutSecrets(s.Sealing.Events(state.AppendEvents(store, quorum))), b.Clock, b.Logger)}
+		Events: events.NewRecorder(audit.WithoutSecrets(s.Sealing.Events(state.AppendEvents(quorum))), b.Clock, b.Logger)}
 	s.Env.Panicked = &feature.Panicked{}
 	s.Env.Rehearsal = b.Installation.Rehearsal
 	s.Logins = login.New(s.Env, b.Config.Login, s.Keyring, b.LoginCosts)

@@ -13,14 +13,35 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// PendingExposure returns what RevokeExposed will revoke in a state that has just been converted. It changes nothing. It also
-// reads the revocations themselves, because a stored revocation may have no block of its key.
-func PendingExposure(ctx context.Context, store state.Viewer, now time.Time) (Exposure, error) {
+// DescribePendingEnds returns a line for each access that ends once a converted state has a leader. It changes nothing.
+func DescribePendingEnds(ctx context.Context, store state.Viewer, now time.Time) (lines []string, _ error) {
+	exposed, err := pendingExposure(ctx, store, now)
+	if err != nil {
+		return nil, fmt.Errorf("find the compromised keys: %w", err)
+	}
+	for _, b := range exposed.Bundles {
+		lines = append(lines, fmt.Sprintf("revokes: version %d of the bundle %s of tenant %s, with its database login: "+
+			"its key is compromised", b.Number, resource.Last(b.Name), events.TenantOf(b.Name)))
+	}
+	for _, name := range exposed.Certificates {
+		lines = append(lines, fmt.Sprintf("revokes: the certificate %.12s of tenant %s: its key is compromised",
+			resource.Last(name), events.TenantOf(name)))
+	}
+
+	stops, err := state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([]string, error) {
+		return describePendingStops(ctx, q, now)
+	})
+	return append(lines, stops...), err
+}
+
+// pendingExposure returns what RevokeExposed will revoke. It also reads the revocations themselves, because a stored
+// revocation may have no block of its key.
+func pendingExposure(ctx context.Context, store state.Viewer, now time.Time) (Exposure, error) {
 	return readExposure(ctx, store, blockedKeys+` UNION SELECT key_sha256, tenant FROM certificates
 		WHERE state = 'revoked' AND state <> 'active' AND key_sha256 <> x'' AND reason = ?2`, now.UnixMilli(), uint32(ledger.KeyCompromise))
 }
 
-// maxExamined keeps DescribePendingStops within the time of one read.
+// maxExamined keeps describePendingStops within the time of one read.
 const maxExamined = 2000
 
 // renewable selects the newest valid certificate of each key, in tenants that use self-renewal. Known self-renewals come first.
@@ -29,9 +50,9 @@ const renewable = `SELECT ` + certificateName + `, subject, not_after FROM certi
 	AND 'tenants/' || tenant IN (SELECT scope FROM applications WHERE self_renewal) GROUP BY tenant, key_sha256, subject)
 	ORDER BY ` + renewedByEarlierRelease + ` DESC, not_after, seq LIMIT ?`
 
-// DescribePendingStops returns a plan's line for each certificate that cannot renew itself in a state that has just been converted,
+// describePendingStops returns a plan's line for each certificate that cannot renew itself in a state that has just been converted,
 // because its requester has left. It reads the ledger, because such a state may have no record of a holder.
-func DescribePendingStops(ctx context.Context, q state.Querier, now time.Time) (lines []string, _ error) {
+func describePendingStops(ctx context.Context, q state.Querier, now time.Time) (lines []string, _ error) {
 	all, err := state.Collect(ctx, q, func(row state.Scanner) (c ledger.Certificate, err error) {
 		err = row.Scan(&c.Name, &c.Subject, state.Millis(&c.NotAfter))
 		return c, err

@@ -50,7 +50,7 @@ func newFixture(t *testing.T) *fixture {
 			e.Actor, e.Correlation = fmt.Sprint("user:u", i%11), fmt.Sprint("day", day)
 			batch = append(batch, e)
 		}
-		f.must(state.AppendEvents(l.Store, l)(t.Context(), rand.Text(), batch))
+		f.must(state.AppendEvents(l)(t.Context(), rand.Text(), batch))
 		l.Clock.Advance(24 * time.Hour)
 	}
 	return f

@@ -25,7 +25,7 @@ func TestAChannelThatIsFarBehindReadsOnInTheArchive(t *testing.T) {
 		for i := range batch {
 			batch[i] = events.Type{Name: "thing.change"}.On("system/thing")
 		}
-		f.must(state.AppendEvents(l.Store, l)(ctx, rand.Text(), batch))
+		f.must(state.AppendEvents(l)(ctx, rand.Text(), batch))
 	}
 	want := l.Events(t)
 	f.must(audit.Sealer{Store: l.Store, Log: l, Clock: l.Clock, Origin: "test"}.Seal(ctx))

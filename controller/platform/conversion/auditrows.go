@@ -25,7 +25,7 @@ import (
 var MissingRow = events.Type{Name: "audit.row-missing", Severity: events.High, Security: true,
 	Doc: "An audit row of an earlier release was missing when the rows were converted. CSM never deletes one."}
 
-func convertAuditRows(ctx context.Context, f *state.File) error {
+func convertAuditRows(ctx context.Context, f *state.OfflineFile) error {
 	var first, changesAfter uint64
 	var isConverting bool
 	if err := f.QueryRowContext(ctx, "SELECT first, converting, changes_after FROM audit_bounds, meta").
@@ -142,7 +142,7 @@ func typeOf(kind string) events.Type {
 }
 
 // retireRow deletes a row, and keeps what the change feed and state.AppliedAt still need of it.
-func retireRow(ctx context.Context, f *state.File, e events.Event, changesAfter uint64) error {
+func retireRow(ctx context.Context, f *state.OfflineFile, e events.Event, changesAfter uint64) error {
 	if len(e.Touched) > 0 && e.Revision > changesAfter {
 		var feed strings.Builder
 		for _, line := range e.Touched {

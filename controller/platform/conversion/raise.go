@@ -12,7 +12,7 @@ import (
 
 // IsNeeded reports whether the state in dir is below the floor. It changes nothing, and its controller may run.
 func IsNeeded(ctx context.Context, dir string, modules []state.Module) (isNeeded bool, err error) {
-	err = state.UseFile(ctx, dir, modules, func(f *state.File) (err error) {
+	err = state.UseFile(ctx, dir, modules, func(f *state.OfflineFile) (err error) {
 		isNeeded, err = f.IsBelowFloor(ctx)
 		return err
 	})
@@ -22,7 +22,7 @@ func IsNeeded(ctx context.Context, dir string, modules []state.Module) (isNeeded
 // Raise converts the state in dir, unless it is at the floor. dir must be a private copy: two controllers that each
 // raised their own state would differ.
 func Raise(ctx context.Context, dir string, modules []state.Module) error {
-	err := state.UseFile(ctx, dir, modules, func(f *state.File) error {
+	err := state.UseFile(ctx, dir, modules, func(f *state.OfflineFile) error {
 		if isNeeded, err := f.IsBelowFloor(ctx); err != nil || !isNeeded {
 			return err
 		}
@@ -42,7 +42,7 @@ func Rehearse(ctx context.Context, dir string, modules []state.Module, look func
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 
-	if err := state.UseFile(ctx, dir, modules, func(f *state.File) error { return f.CopyTo(ctx, scratch) }); err != nil {
+	if err := state.UseFile(ctx, dir, modules, func(f *state.OfflineFile) error { return f.CopyTo(ctx, scratch) }); err != nil {
 		return err
 	}
 	if err := Raise(ctx, scratch, modules); err != nil {

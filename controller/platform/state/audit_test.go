@@ -231,7 +231,7 @@ func TestRowsOfEarlierReleasesAreConvertedInSteps(t *testing.T) {
 
 // recordMany records events by several actors on several resources, a second apart in groups.
 func recordMany(t *testing.T, log *statetest.Log, n int) {
-	add := state.AppendEvents(log.Store, log)
+	add := state.AppendEvents(log)
 	for i := 0; i < n; {
 		var batch []events.Event
 		for ; len(batch) < 200 && i < n; i++ {

@@ -70,15 +70,15 @@ func (s schema) runToFloor(ctx context.Context, w *session) (err error) {
 	return err
 }
 
-// File is the state of a stopped controller, or a copy of one. Package conversion uses it.
-type File struct {
+// OfflineFile is the state of a stopped controller, or a copy of one. Package conversion uses it.
+type OfflineFile struct {
 	*sqlconn.Conn
 	w     *session
 	known schema
 }
 
 // UseFile runs fn on the state in dir. With SQLite's write-ahead log, a controller may run meanwhile if fn only reads.
-func UseFile(ctx context.Context, dir string, modules []Module, fn func(*File) error) (err error) {
+func UseFile(ctx context.Context, dir string, modules []Module, fn func(*OfflineFile) error) (err error) {
 	known, err := plan(modules)
 	if err != nil {
 		return err
@@ -102,14 +102,14 @@ func UseFile(ctx context.Context, dir string, modules []Module, fn func(*File) e
 	}
 	defer func() { err = errors.Join(err, w.Close()) }()
 
-	return fn(&File{Conn: w.Conn, w: w, known: known})
+	return fn(&OfflineFile{Conn: w.Conn, w: w, known: known})
 }
 
 // IsBelowFloor is Store.IsBelowFloor for a file.
-func (f *File) IsBelowFloor(ctx context.Context) (bool, error) { return f.known.isBelowFloor(ctx, f.w) }
+func (f *OfflineFile) IsBelowFloor(ctx context.Context) (bool, error) { return f.known.isBelowFloor(ctx, f.w) }
 
 // RunToFloor runs the missing steps of the schema and then finish, in one transaction.
-func (f *File) RunToFloor(ctx context.Context, finish func() error) error {
+func (f *OfflineFile) RunToFloor(ctx context.Context, finish func() error) error {
 	return f.w.inTransaction(ctx, func() error {
 		if err := f.known.runToFloor(ctx, f.w); err != nil {
 			return err
@@ -119,7 +119,7 @@ func (f *File) RunToFloor(ctx context.Context, finish func() error) error {
 }
 
 // InsertBlock stores and indexes events whose positions are set, and lie in one block of EventBlock positions.
-func (f *File) InsertBlock(block []events.Event) error {
+func (f *OfflineFile) InsertBlock(block []events.Event) error {
 	var terms openBlock
 	for _, e := range block {
 		if err := insertEvent(f.w, e, ""); err != nil {
@@ -131,7 +131,7 @@ func (f *File) InsertBlock(block []events.Event) error {
 }
 
 // CopyTo writes the state into an empty state folder.
-func (f *File) CopyTo(ctx context.Context, dir string) error {
+func (f *OfflineFile) CopyTo(ctx context.Context, dir string) error {
 	path := generationFile(dir, 1)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err

@@ -26,11 +26,7 @@ const (
 // repeat returns the recorded outcome of a command that already ran under the same ID. taken is set if the ID belongs
 // to another command or request, or if the actor's quota is used up.
 func (b *batch) repeat(e *clusterv1.Envelope) (out *clusterv1.Outcome, taken *fault.Error, err error) {
-	query := `SELECT idx, kind, actor, tenant, time, reply, fault, NULL FROM outcomes WHERE id = ?`
-	if b.head.force.has(AuditEvents) {
-		query = `SELECT idx, kind, actor, tenant, time, reply, coalesce(local_fault, fault), NULL FROM outcomes WHERE id = ?`
-	}
-	out, taken, err = b.outcome(e, query)
+	out, taken, err = b.outcome(e, `SELECT idx, kind, actor, tenant, time, reply, coalesce(local_fault, fault), NULL FROM outcomes WHERE id = ?`)
 	if out != nil || taken != nil || err != nil || len(e.RequestSha256) == 0 {
 		return out, taken, err
 	}

@@ -10,10 +10,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
 )
 
-// SealedCredentials is the alteration since which no guessable secret may reach the log or the state, not even as a hash.
-// Package erasure owns it.
-const SealedCredentials = 10170
-
 // ErrPinned means that a snapshot, a backup or a checksum is reading the file. Try again later.
 var ErrPinned = errors.New("a long read of the state is under way")
 

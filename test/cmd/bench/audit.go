@@ -165,7 +165,7 @@ const auditActors = 1000
 
 // recordMany appends events of issued certificates. The actors take turns, so each one's events are spread over the log.
 func (m *machine) recordMany(ctx context.Context, n int) error {
-	add := state.AppendEvents(m.Store, m)
+	add := state.AppendEvents(m)
 	for i := 0; i < n; {
 		batch := make([]events.Event, 100)
 		for j := range batch {

@@ -203,7 +203,7 @@ func TestARefusedRequestIsSealedInsideAndWithheldOutside(t *testing.T) {
 	refused := events.Type{Name: "request.refuse"}.On("tenants/bank/certificates").Failed(fault.New(fault.Refused, "policy", "not payments"))
 	refused.Source, refused.Reason, refused.After = "192.0.2.7", "payments moves", events.Values{"k": "v"}
 	record := func(c controller, id string, batch ...events.Event) events.Event {
-		s.must(c.log.Events(state.AppendEvents(s.state.Store, s))(t.Context(), id, batch))
+		s.must(c.log.Events(state.AppendEvents(s))(t.Context(), id, batch))
 		return s.newest(t.Context(), s.eu, "request.refuse")
 	}
 	if e := record(s.eu, "1", refused); e.Message != "not payments" || e.Reason != "payments moves" || e.After["k"] != "v" {

@@ -97,7 +97,7 @@ func (f *fixture) record(count int, correlation string) {
 		e := events.Type{Name: "thing.change"}.On(fmt.Sprintf("%s/things/%d", scope, i))
 		e.Actor, e.Correlation = fmt.Sprint("user:u", i%11), correlation
 		if batch = append(batch, e); len(batch) == 100 || i == count-1 {
-			f.must(state.AppendEvents(f.state.Store, f.state)(f.t.Context(), rand.Text(), batch))
+			f.must(state.AppendEvents(f.state)(f.t.Context(), rand.Text(), batch))
 			batch = nil
 		}
 	}
