@@ -80,7 +80,7 @@ groups:
       severity: warning
     annotations:
       summary: "{{ $labels.instance }} does not say whether its seals work"
-      description: "Silence here hides a broken seal. A controller of 1.0 or earlier tests none."
+      description: "Silence here hides a broken seal."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
   - alert: CSMStateDiffers
     expr: "max(csm_state_checksum_mismatch) > 0"
@@ -139,7 +139,7 @@ groups:
       severity: critical
     annotations:
       summary: "The clock of the state is ahead: an earlier leader dated writes in the future"
-      description: "Tokens last too long until the upgrade is finalized, which sets it back."
+      description: "Tokens last too long until that clock steps back. Check the clocks of all controllers."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/clock-wrong.md
   - alert: CSMDiskLow
     expr: "csm_disk_free_ratio < 0.15"
@@ -384,8 +384,7 @@ groups:
       description: "csm system grace --end when all are back."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/long-absence.md
   - alert: CSMBackupOld
-    # Earlier releases export only the time of verification.
-    expr: "time() - (max(csm_backup_last_created_timestamp_seconds) or max(csm_backup_last_verified_timestamp_seconds)) > 86400"
+    expr: "time() - max(csm_backup_last_created_timestamp_seconds) > 86400"
     for: 30m
     labels:
       severity: warning

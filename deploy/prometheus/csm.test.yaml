@@ -228,7 +228,7 @@ tests:
     - exp_labels: {severity: warning, instance: "csm1:9644", job: "csm"}
       exp_annotations:
         summary: "csm1:9644 does not say whether its seals work"
-        description: "Silence here hides a broken seal. A controller of 1.0 or earlier tests none."
+        description: "Silence here hides a broken seal."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/controller-lost.md
 - name: CSMKeyringSilent
   interval: 1m
@@ -336,7 +336,7 @@ tests:
     - exp_labels: {severity: critical, instance: "csm1:9644", job: "csm"}
       exp_annotations:
         summary: "The clock of the state is ahead: an earlier leader dated writes in the future"
-        description: "Tokens last too long until the upgrade is finalized, which sets it back."
+        description: "Tokens last too long until that clock steps back. Check the clocks of all controllers."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/clock-wrong.md
 - name: CSMDiskLow
   interval: 1m

@@ -62,7 +62,7 @@ var acmeDirectoryKind = kind[acmeDirectory]{
 		return m.from(c.GetACMEDirectory(ctx, m.Tenant, m.Name))
 	},
 	update: func(ctx context.Context, c api.Methods, old, m acmeDirectory) (acmeDirectory, error) {
-		if m.TLSPort == nil && old.TLSPort != nil { // an update without it keeps the port, and older controllers refuse the field
+		if m.TLSPort == nil && old.TLSPort != nil { // an update without it keeps the port
 			m.TLSPort = new(defaultTLSPort)
 		}
 		return m.from(c.UpdateACMEDirectory(ctx, m.Tenant, m.Name, api.ACMEDirectoryBody{Authority: m.Authority, Cluster: m.Cluster,
@@ -79,7 +79,7 @@ func (m acmeDirectory) from(d *api.ACMEDirectory, err error) (acmeDirectory, err
 	if err != nil {
 		return m, err
 	}
-	if d.TLSPort == defaultTLSPort { // older controllers report none, and their upgrade is no drift
+	if d.TLSPort == defaultTLSPort { // the default is no drift from an absent attribute
 		d.TLSPort = 0
 	}
 	return acmeDirectory{ID: &d.Name, Tenant: m.Tenant, Name: m.Name, Authority: shortAuthority(m.Tenant, d.Authority),

@@ -113,13 +113,10 @@ var trustBundleLookup = lookup{
 		}
 
 		cql, err := c.GetCQLAuthority(ctx, tenant, name)
-		switch {
-		case isGone(err): // earlier controllers lack the route
-		case err != nil:
+		if err != nil {
 			return nil, err
-		default:
-			roots += cql.Roots
 		}
+		roots += cql.Roots
 		return map[string]any{"id": domain.Name, "pem": roots}, nil
 	},
 }

@@ -20,19 +20,6 @@ const SmallDatacenter = 2
 // ReadsOneReplica reports whether one replica answers a read at this level.
 func ReadsOneReplica(level string) bool { return level == OneReplica || level == "ONE" }
 
-// Differ reports whether both levels are known and are not the same.
-//
-// Deprecated: tlschange.Options declares this key.
-func Differ(a, b string) bool { return a != b && a != "" && b != "" }
-
-// MayChange reports whether CSM may make this change. It leaves alone any other level that an operator has chosen.
-//
-// Deprecated: tlschange.Options declares this key.
-func MayChange(from, to string) bool {
-	isOurs := func(level string) bool { return level == Default || level == OneReplica }
-	return !Differ(from, to) || isOurs(from) && isOurs(to)
-}
-
 // Inherit returns the level of a node that gets logins in a data centre whose nodes have the level model.
 func Inherit(own, model string) string {
 	if own == Default && model == OneReplica {
@@ -41,12 +28,3 @@ func Inherit(own, model string) string {
 	return own
 }
 
-// Written returns the value for cassandra.yaml. It is empty for the default, which needs no line.
-//
-// Deprecated: tlschange.Options declares this key.
-func Written(level string) string {
-	if level == Default {
-		return ""
-	}
-	return level
-}

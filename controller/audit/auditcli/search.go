@@ -34,9 +34,6 @@ var moreSuffix = regexp.MustCompile(` \+\d+\s*$`)
 
 func resourceCell(e api.AuditEntry) string {
 	name := e.Resource
-	if name == "" && len(e.Touched) > 0 { // a controller of an earlier release answered
-		name = e.Touched[0].Name
-	}
 	if n := len(e.Touched); n > 1 {
 		name += fmt.Sprintf(" +%d", n-1)
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -127,12 +126,11 @@ func plaintextBlocker(r ring, n api.Node) reason {
 	case len(missingFacts(r)) > 0, slices.ContainsFunc(r.Plan.Members, isPassedOver):
 		return reason{}
 	}
-	return reason{Code: "no-tls", Message: "it has no TLS, and these controllers cannot take over a ring with such a node",
-		Remedy: "upgrade all controllers, then run `csm system finalize-upgrade --reason ...`"}
+	return reason{Code: "no-tls", Message: "it has no stores, but its agent does not report that TLS is off on both ports",
+		Remedy: "check its cassandra.yaml with `csm-agent inspect` on the node"}
 }
 
 func takeoverBlockers(r ring) (out []reason) {
-	noClientAuth := withoutClientAuth(r)
 	for _, m := range r.Plan.Members {
 		switch {
 		case m.Node == "":
@@ -140,15 +138,11 @@ func takeoverBlockers(r ring) (out []reason) {
 				"`csm cluster join-command " + cli.Short(r.Cluster.Name) + "/NODE --ip ADDRESS`"})
 		case !m.Up:
 			out = append(out, reason{"up", m.Name, "the ring reports it as down", "start it, or remove it from the ring"})
-		case slices.Contains(noClientAuth, resource.Last(m.Node)) && !trustsByReload(m):
-			out = append(out, reason{"no-client-auth", m.Name,
-				"its internode port asks for no certificate, and these controllers cannot take over such a node",
-				"upgrade all controllers, then run `csm system finalize-upgrade --reason ...`"})
 		}
 	}
 	for _, x := range planReasons(r.Plan.Blockers) {
-		// missingFacts reports ring-known, and the loop above the upgrade.
-		if x.Code != "ring-known" && x.Code != "upgrade-not-finalized" && !endsDuringAdoption(x.Code) {
+		// missingFacts reports ring-known.
+		if x.Code != "ring-known" && !endsDuringAdoption(x.Code) {
 			out = append(out, x)
 		}
 	}
@@ -157,26 +151,12 @@ func takeoverBlockers(r ring) (out []reason) {
 
 // withoutClientAuth lists the nodes with another CA's certificate whose internode port asks for no certificate.
 func withoutClientAuth(r ring) (names []string) {
-	reported := findings(r, func(f api.Concern) bool { return f.Code == "no-client-auth" && older.IsAboutInternode(f.Message) })
-
 	for _, n := range r.Nodes {
-		name, lacks := resource.Last(n.Name), n.Instance.InternodeTLS == "one-way"
-		if n.Instance.InternodeTLS == "" { // older controllers have only the finding
-			lacks = slices.ContainsFunc(reported, func(x reason) bool { return x.Node == name })
-		}
-		if lacks && hasStore(n, isForeign) {
-			names = append(names, name)
+		if n.Instance.InternodeTLS == "one-way" && hasStore(n, isForeign) {
+			names = append(names, resource.Last(n.Name))
 		}
 	}
 	return names
-}
-
-// trustsByReload reports whether the controllers accept a verified reload for the member. Earlier releases would wait forever.
-func trustsByReload(m api.PlanMember) bool {
-	if m.InternodeProof == "" {
-		return older.ExemptsInternode(m.Unprovable)
-	}
-	return m.InternodeProof != "handshake"
 }
 
 // findings returns the chosen readiness findings.

@@ -17,12 +17,7 @@ func keptNames(r ring) (out []fleetcli.KeptNames) {
 		}
 	}
 	for _, n := range r.Nodes {
-		// Controllers of earlier releases report no missing names, but they do report the node's addresses.
-		var addresses api.HostNames
-		if lacksProof(n) {
-			addresses = fleetcli.Addresses(n)
-		}
-		out = append(out, fleetcli.KeepNames(n.Name, n.Names, reported[n.Name], addresses))
+		out = append(out, fleetcli.KeepNames(n.Name, n.Names, reported[n.Name]))
 	}
 	return out
 }

@@ -47,19 +47,8 @@ func TestWhatWouldFailBlocksThePlan(t *testing.T) {
 		{"", func(r *ring) { finding(r, readiness.Blocker, restartFinding) }},
 		{"", func(r *ring) { finding(r, readiness.Error, "shared-key") }},
 		{"expired", func(r *ring) { finding(r, readiness.Blocker, "expired") }},
-		{"no-client-auth", func(r *ring) {
-			r.Report.Nodes[0].Findings = []api.Concern{{Code: "no-client-auth", Message: "server_encryption_options lets anyone"}}
-		}},
-		{"", func(r *ring) {
-			r.Report.Nodes[0].Findings = []api.Concern{{Code: "no-client-auth", Message: "server_encryption_options lets anyone"}}
-			r.Plan.Members[0].Unprovable = []string{"internode 10.0.0.1:7000: asks for no certificate"}
-		}},
 		{"", func(r *ring) {
 			r.Nodes[0].Instance.InternodeTLS, r.Plan.Members[0].InternodeProof = "one-way", "reload"
-		}},
-		{"no-client-auth", func(r *ring) {
-			r.Nodes[0].Instance.InternodeTLS, r.Plan.Members[0].InternodeProof = "one-way", "handshake"
-			r.Plan.Members[0].Unprovable = []string{"internode: this text decides nothing"}
 		}},
 		{"released", func(r *ring) { r.Cluster.State = "released" }},
 		{"no-nodes", func(r *ring) { r.Nodes = nil }},

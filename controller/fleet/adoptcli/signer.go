@@ -6,7 +6,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -19,9 +18,6 @@ const (
 // readCQLCA returns the ID of the CA outside CSM that signs for the CQL ports, or "".
 func readCQLCA(ctx context.Context, s *cli.Session, cluster string) (string, error) {
 	v, _, err := cli.Do(ctx, s, op.GetCQLAuthority(cluster))
-	if fault.Is(err, fault.NotFound) { // earlier releases lack the route
-		return "", nil
-	}
 	return resource.Last(v.Authority), err
 }
 

@@ -3,7 +3,6 @@ package fleetcli
 import (
 	"encoding/json"
 	"fmt"
-	"net"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -119,7 +118,7 @@ func printTokenObject(s *cli.Session, raw json.RawMessage, p paste) error {
 	if st, _, err := cli.Get(s, op.GetSystem()); err != nil {
 		s.Say("warning: caPin and controllers are left out: %s", fault.From(err).Message)
 	} else {
-		object["caPin"], object["controllers"] = st.CAPin, agentAddresses(st)
+		object["caPin"], object["controllers"] = st.CAPin, st.AgentAddresses
 	}
 	if len(p.controllers) > 0 {
 		object["controllers"] = p.controllers
@@ -144,20 +143,6 @@ func revokeToken(a *cli.App) *cobra.Command {
 			return ui.View{Text: resource.Last(t.Name) + " is " + t.State + "\n"}
 		})
 	})
-}
-
-// agentAddresses returns where agents reach the controllers. Earlier releases do not say, so it assumes the default port.
-func agentAddresses(st api.Status) []string {
-	if len(st.AgentAddresses) > 0 {
-		return st.AgentAddresses
-	}
-	var out []string
-	for _, c := range st.Controllers {
-		if host, _, err := net.SplitHostPort(c.Address); err == nil {
-			out = append(out, net.JoinHostPort(host, "9641"))
-		}
-	}
-	return out
 }
 
 // possessionLines are those of a node that needs no token. It refuses when no CA is registered by which it could join.

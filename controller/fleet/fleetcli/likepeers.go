@@ -13,7 +13,7 @@ import (
 // It only warns of an error, because the token exists by now.
 func (p paste) likePeers(s *cli.Session, cluster string) paste {
 	peers, err := protectedNodes(s, cluster)
-	if err != nil && !fault.Is(err, fault.NotFound) { // earlier controllers know no protections
+	if err != nil {
 		s.Say("# if the cluster is secured, add --mode manage --allow edit,repair; its protections are unknown: %s", fault.From(err).Message)
 	}
 

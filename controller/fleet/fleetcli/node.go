@@ -81,7 +81,6 @@ func nodeGet(a *cli.App) *cobra.Command {
 		Long: "With --wait-ready the command first waits until the node's Cassandra runs, and CSM has proved the stores that it wrote.\n" +
 			"Exit code 9 when --timeout ends first.",
 		Example: "  csm node get prod-eu/n7\n  csm node get prod-eu/n8 --wait-ready\n  csm node get n7 -c prod-eu -o json"}
-	// Released programs ignore --wait here, and scripts pass it to every command.
 	wait := c.Flags().Bool("wait-ready", false, "wait until Cassandra runs and its certificate is proved")
 	return a.OnNode(c, func(s *cli.Session, name string) error {
 		n, raw, err := cli.Get(s, op.GetNode(name))

@@ -83,11 +83,7 @@ func (p paste) lines(s *cli.Session, node, token string, again bool) (string, er
 		j.Cluster, j.Node = node, ""
 	}
 	if len(j.Controllers) == 0 {
-		j.Controllers = agentAddresses(st)
-	}
-	if len(j.Controllers) == 0 {
-		return "", fault.New(fault.Invalid, "usage", "the controller runs an earlier release, which does not tell you its addresses").
-			Do("run the command again with --controllers HOST:9641")
+		j.Controllers = st.AgentAddresses
 	}
 
 	if !again { // a host that joins again keeps its agent.yaml

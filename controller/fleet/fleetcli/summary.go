@@ -26,14 +26,14 @@ const maxCauses = 4
 const summaryTimeout = 12 * time.Second
 
 // ReadSummaries returns the status of a cluster, or of all of its tenant if the ID is "-". They only add to a command's
-// result, so a failure is a note. An older controller or a narrow role gets none.
+// result, so a failure is a note. A narrow role gets none.
 func ReadSummaries(ctx context.Context, s *cli.Session, cluster string) []api.ClusterSummary {
 	ctx, cancel := context.WithTimeout(ctx, min(s.Timeout, summaryTimeout))
 	defer cancel()
 
 	query := op.GetDiagnosisQuery{Cluster: resource.Last(cluster), Brief: true, Summary: true}
 	d, _, err := cli.Do(ctx, s, op.GetDiagnosis(resource.Parent(cluster), query))
-	if err != nil && !slices.Contains([]fault.Code{fault.Invalid, fault.NotFound, fault.Refused}, fault.From(err).Code) {
+	if err != nil && !slices.Contains([]fault.Code{fault.NotFound, fault.Refused}, fault.From(err).Code) {
 		s.Say("note: the status of clusters is unknown: %s", fault.From(err).Message)
 	}
 	return d.Clusters
@@ -63,9 +63,8 @@ func SummaryTable(s *cli.Session, all []api.ClusterSummary) *ui.Table {
 
 func isForPeople(s *cli.Session) bool { return ui.Terminal(s.Out) && s.Format() == "table" }
 
-// verdictOf falls back to the status, which is all that a controller of an earlier release sends.
 func verdictOf(c api.ClusterSummary) api.ClusterVerdict {
-	return *cmp.Or(c.Verdict, &api.ClusterVerdict{Title: c.Status})
+	return *cmp.Or(c.Verdict, &api.ClusterVerdict{})
 }
 
 func verdictStyle(c api.ClusterSummary) ui.Style {

@@ -12,7 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -38,16 +37,8 @@ func run(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) erro
 		if err != nil {
 			return err
 		}
-		return explainOldController(do(s, name))
+		return do(s, name)
 	})
-}
-
-func explainOldController(err error) error {
-	if fault.HasReason(err, "no-such-path") || fault.HasReason(err, "method-not-allowed") {
-		return fault.New(fault.Unavailable, "not-upgraded", "the controller runs an earlier release, which lacks this command").
-			Do("upgrade the controllers: `csm system plan-upgrade`")
-	}
-	return err
 }
 
 func table(tenants ...api.Tenant) *ui.Table {
@@ -55,7 +46,7 @@ func table(tenants ...api.Tenant) *ui.Table {
 		{Name: "NODES", Right: true}, {Name: "CAS", Right: true}, {Name: "DISPLAY NAME"}}}
 	for _, v := range tenants {
 		var clusters, nodes, authorities string
-		if v.Usage != nil { // absent in earlier releases, and for a role in only one cluster
+		if v.Usage != nil { // absent for a role in only one cluster
 			nodes, authorities = fmt.Sprint(v.Usage.Nodes), fmt.Sprint(v.Usage.Authorities)
 		}
 		if v.Usage != nil || v.Clusters > 0 {
@@ -89,7 +80,7 @@ func create(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		body.ID = args[0]
 		applyFlags(body.Quota)
-		return explainOldController(cli.PrintSend(s, op.CreateTenant(body), tenantView))
+		return cli.PrintSend(s, op.CreateTenant(body), tenantView)
 	})
 }
 
@@ -97,9 +88,9 @@ func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the tenants in which you have a role", Args: cobra.NoArgs,
 		Example: "  csm tenant list\n  csm tenant list -o name"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return explainOldController(cli.PrintItems(s, op.ListTenants(), 0, func(_ *cli.Session, all []api.Tenant) ui.View {
+		return cli.PrintItems(s, op.ListTenants(), 0, func(_ *cli.Session, all []api.Tenant) ui.View {
 			return ui.View{Table: table(all...)}
-		}))
+		})
 	})
 }
 

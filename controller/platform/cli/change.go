@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/api"
-	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/slow"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -19,9 +17,6 @@ import (
 
 func (s *Session) confirmCall(q call) error {
 	p, err := s.planOf(q)
-	if computesNoPlans(err) {
-		return s.confirmWithoutPlan(q)
-	}
 	if err != nil {
 		return err
 	}
@@ -144,35 +139,3 @@ func (s *Session) doSlow(q call) (*answer, error) {
 }
 
 const slowNoticeAfter = 20 * time.Second
-
-// computesNoPlans recognises the answer of a controller of an earlier release to a request for a plan.
-func computesNoPlans(err error) bool {
-	return fault.HasReason(err, "bad-request") && older.RefusesParameter(fault.From(err).Message, plan.Query)
-}
-
-// confirmWithoutPlan confirms a change on a controller of an earlier release. It shows the command's help in place of
-// the effects, and asks as strictly as csm of that release does.
-func (s *Session) confirmWithoutPlan(q call) error {
-	name, verb, _ := strings.Cut(strings.TrimPrefix(q.Path, "/v1/"), ":")
-	c := Change{Verb: verb, Name: name, Effects: []string{s.Cmd.Short}}
-	if s.Cmd.Long != "" {
-		c.Effects = append(c.Effects, strings.Join(strings.Fields(s.Cmd.Long), " "))
-	}
-	c.Effects = append(c.Effects, "the controller runs an earlier release, which does not list the effects in detail")
-	switch verb {
-	case "freeze", "forget", "onboard", "release", "remove", "shred", "retire", "renew", "rekey", "finalizeUpgrade":
-		c.Grave = true
-	case "replace":
-		c.Grave = strings.Contains(name, "/nodes/")
-	case "revoke":
-		if b, _ := q.Body.(api.RevokeManyBody); b.Issuer != "" {
-			c.Name, c.Grave = b.Issuer, true
-		}
-	}
-	v, _, err := Get(s, rawGet[struct{ ETag string }](name))
-	if err != nil && !fault.Is(err, fault.NotFound) && !fault.Is(err, fault.Invalid) { // not every name can be read
-		return err
-	}
-	c.Etag = v.ETag
-	return s.Confirm(c)
-}

@@ -8,7 +8,7 @@ import (
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-// ImpactLines opens a plan. It is empty for a controller of an earlier release.
+// ImpactLines opens a plan. It is empty if the plan has no impact.
 func ImpactLines(i *api.PlanImpact) string {
 	if i == nil {
 		return ""

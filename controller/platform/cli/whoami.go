@@ -20,7 +20,6 @@ func (a *App) whoamiCommand() *cobra.Command {
 	})
 }
 
-// callerView accepts the answer of an earlier release, which has only the name, actor, role and expiry.
 func callerView(s *Session, v api.WhoAmI) ui.View {
 	var p ui.Pairs
 	p.Add("name", "%s", v.Name)
@@ -40,7 +39,7 @@ func callerView(s *Session, v api.WhoAmI) ui.View {
 
 func rolesText(c api.WhoAmI) string {
 	if len(c.Bindings) == 0 || len(c.Bindings) == 1 && c.Role != "none" {
-		return Pick(c.Role, "admin")
+		return c.Role
 	}
 	lines := make([]string, len(c.Bindings))
 	for i, b := range c.Bindings {

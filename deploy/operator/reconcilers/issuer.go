@@ -152,14 +152,8 @@ func (o operator) sign(ctx context.Context, r *certificateRequest) error {
 
 	// With this key, a repeat after a failed write of the status gets the same certificate.
 	var issued certificate
-	issue := func() error {
-		return o.csm.post(ctx, o.csm.name("certificates:issue"), request, &issued, option.IdempotencyKey(string(r.UID)),
-			option.Reason("CertificateRequest in namespace "+r.Namespace))
-	}
-	if err = issue(); isFinal(err) && request.PreferredValidity != "" { // an earlier release refuses the field
-		request.PreferredValidity = ""
-		err = issue()
-	}
+	err = o.csm.post(ctx, o.csm.name("certificates:issue"), request, &issued, option.IdempotencyKey(string(r.UID)),
+		option.Reason("CertificateRequest in namespace "+r.Namespace))
 	if err != nil {
 		return err
 	}

@@ -92,10 +92,7 @@ func (f *loginFlags) firstFactor(s *cli.Session, name string) (res api.LoginResu
 	}
 	// Ask the controller first, so that a wrong address fails before the user types a password.
 	options, _, err := cli.Get(s, op.GetLoginOptions())
-	if fault.HasReason(err, "no-such-path") {
-		return res, fault.New(fault.Refused, "no-logins", "the controllers run a release without logins").
-			Do("use a client certificate")
-	} else if err != nil {
+	if err != nil {
 		return res, err
 	}
 	var all, providers []string

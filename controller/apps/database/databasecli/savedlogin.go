@@ -181,7 +181,7 @@ func anchorsOf(s *cli.Session, c api.Cluster) ([]*x509.Certificate, error) {
 		return nil, err
 	}
 	company, _, err := cli.Get(s, op.GetCQLAuthority(c.Name))
-	if err != nil && !fault.Is(err, fault.NotFound) { // older controllers have no such route
+	if err != nil {
 		return nil, err
 	}
 

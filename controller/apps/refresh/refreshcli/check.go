@@ -42,11 +42,9 @@ type refresher struct {
 // status is what the files hold, and what a controller says about them.
 type status struct {
 	api.SelfRenewal
-	files *fileset.Set
-	name  string
-	// location is empty if the controller is of an earlier release.
-	location string
-	anchors  []*x509.Certificate
+	files   *fileset.Set
+	name    string
+	anchors []*x509.Certificate
 }
 
 // check refreshes the files, and reports a failure to the controllers, which alert the application's owners.
@@ -128,11 +126,6 @@ func (r *refresher) status() (now status, err error) {
 
 	query := op.GetSelfRenewalQuery{Cluster: resource.Last(s.Target.Cluster), Location: r.location}
 	now.SelfRenewal, _, err = cli.Get(s, op.GetSelfRenewal(now.name, query))
-	if fault.Is(err, fault.Invalid) { // an earlier release refuses the parameter
-		query.Location = ""
-		now.SelfRenewal, _, err = cli.Get(s, op.GetSelfRenewal(now.name, query))
-	}
-	now.location = query.Location
 	if fault.HasReason(err, "no-certificate") {
 		return now, fault.From(err).Do("connect straight to a controller, with --ca-pin: the certificate did not reach it")
 	} else if err != nil {
@@ -173,7 +166,7 @@ func (r *refresher) nextKey(now status) (crypto.Signer, error) {
 	if r.keepKey {
 		return now.files.Key, nil
 	}
-	obstacle := errors.New("it has another certificate too, or the controllers' upgrade is not finalized")
+	obstacle := errors.New("it has another certificate too")
 	if now.NewKey {
 		obstacle = now.files.CheckNewKey()
 	}
@@ -194,7 +187,7 @@ func (r *refresher) nextChain(now status, key crypto.Signer) ([]*x509.Certificat
 	if err != nil {
 		return nil, err
 	}
-	body := api.SelfRenewalBody{CSR: string(certificate.EncodeRequest(csr)), Location: now.location}
+	body := api.SelfRenewalBody{CSR: string(certificate.EncodeRequest(csr)), Location: r.location}
 	next, _, err := cli.Send(r.session, op.IssueSelfRenewal(now.name, body))
 	if err != nil {
 		return nil, err
@@ -204,7 +197,7 @@ func (r *refresher) nextChain(now status, key crypto.Signer) ([]*x509.Certificat
 
 func (r *refresher) confirm(now status) error {
 	if now.Confirm {
-		body := api.SelfRenewalConfirmation{Anchors: []string{}, Location: now.location}
+		body := api.SelfRenewalConfirmation{Anchors: []string{}, Location: r.location}
 		for _, anchor := range now.anchors {
 			if now.files.Trusts([]*x509.Certificate{anchor}) {
 				body.Anchors = append(body.Anchors, sumOf(anchor))

@@ -146,7 +146,7 @@ func TestCertificatesOnNodesAndInTheirFilesWarn(t *testing.T) {
 	u.wantText(u.expiryAlerts(80*day), "cluster default/prod: a node certificate expires within 14d", "prod/n1, store node")
 }
 
-func TestTheDoctorJudgesNodesItselfIfTheControllerIsOlder(t *testing.T) {
+func TestTheDoctorJudgesNodesItselfIfTheDiagnosisFails(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	agent := u.w.Join(u.w.Cluster("prod"), "n1")
@@ -157,5 +157,5 @@ func TestTheDoctorJudgesNodesItselfIfTheControllerIsOlder(t *testing.T) {
 		r.URL.Path = strings.Replace(r.URL.Path, "/diagnosis", "/unknown", 1)
 		u.w.Handler.ServeHTTP(w, r)
 	})
-	u.wantText(u.exits(10, u.run("doctor")).out, current, "a HOLD file", "csm1 runs an older release")
+	u.wantText(u.exits(10, u.run("doctor")).out, current, "a HOLD file")
 }

@@ -35,5 +35,5 @@ func TestTheRootsForAClusterIncludeItsCQLCA(t *testing.T) {
 		t.Error("without --cluster: got the company's root, want only CSM's")
 	}
 	n.prints(0, "ca export internal -c prod", own, company)
-	n.prints(0, "ca export internal -c missing", own, "may lack the root")
+	n.prints(4, "ca export internal -c missing")
 }

@@ -26,8 +26,7 @@ const medusa = "medusa"
 // toolsOfJMX get a login to JMX by their names, because without one they fail, or even report an empty backup as done.
 var toolsOfJMX = []string{medusa, "reaper"}
 
-// appFiles are the bundles that `csm cluster secure` gives to applications. A failure is a warning: the passwords work without them,
-// and scripts that predate the files must go on.
+// appFiles are the bundles that `csm cluster secure` gives to applications. A failure is a warning: the passwords work without them.
 type appFiles struct {
 	create      CreateBundle
 	jmxApps     []string

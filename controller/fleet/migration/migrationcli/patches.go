@@ -171,7 +171,7 @@ func (w patchWriter) commonStep(pass api.PlannedPass) (api.PlannedNode, error) {
 		step, takesPart := steps[pod]
 		if takesPart && !step.Pod {
 			return first, fault.New(fault.Refused, "migration-blocked", "%s does not take its settings from a manifest", resource.Last(pod)).
-				Do("upgrade its agent, and finalize the upgrade of the controllers")
+				Do("upgrade its agent")
 		}
 		if !slices.Equal(step.Changes, first.Changes) {
 			return first, errPodsDiffer(w.pods[0], pod)

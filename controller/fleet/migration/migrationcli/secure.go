@@ -437,7 +437,7 @@ func (x *securing) sendLogins() error {
 			return cli.Pause(x.Cmd.Context(), retryPause)
 		}
 		if fault.HasReason(err, "not-creator") && try == 1 {
-			if err = x.takeOver(err); err == nil {
+			if err = x.takeOver(); err == nil {
 				continue
 			}
 			x.withdraw(x.Session)
@@ -466,14 +466,11 @@ func (x *securing) sendLogins() error {
 	}
 }
 
-// takeOver continues a colleague's migration. It returns their refusal if the controllers are too old for that.
-func (x *securing) takeOver(refusal error) error {
+// takeOver continues a colleague's migration.
+func (x *securing) takeOver() error {
 	x.Say("taking over %s from %s", resource.Last(x.m.Name), ui.OneLine(x.m.Creator))
 
 	_, _, err := cli.Send(x.Session, op.TakeOverMigration(x.m.Name, api.MigrationControl{Reason: x.Reason}))
-	if fault.Is(err, fault.NotFound) || fault.HasReason(err, "not-upgraded") {
-		return refusal
-	}
 	return err
 }
 

@@ -17,11 +17,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// isOptional reports whether a cluster counts as secured without a stage. Controllers before release 1.2 do not mark theirs.
-func isOptional(s api.SecureStage) bool {
-	return s.Optional || slices.Contains([]string{"nodes-only", "endpoints", "jmx", "post-quantum"}, s.Name)
-}
-
 // lines collects text for a terminal. Clients choose their own driver names, so each line is cleaned.
 type lines struct{ strings.Builder }
 
@@ -289,7 +284,7 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 	var skipped []string
 	id, result := resource.Last(x.cluster), x.m.Secure
 	for _, s := range x.withSkippedAccess(result.Stages) {
-		if s.State == "skipped" && !isOptional(s) {
+		if s.State == "skipped" && !s.Optional {
 			skipped = append(skipped, s.Name)
 		}
 	}

@@ -50,9 +50,6 @@ func AddAgent(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if len(system.AgentAddresses) == 0 {
-			return fault.New(fault.Refused, "not-upgraded", "the controllers do not say where agents reach them").Do("upgrade the controllers")
-		}
 
 		agent := manifest.Agent{Image: image, Cluster: cluster, Pin: system.CAPin, Controllers: system.AgentAddresses}
 		if m, err = m.WithAgent(agent); err != nil {

@@ -123,9 +123,7 @@ func closeFinding(a *cli.App) *cobra.Command {
 func findingView(s *cli.Session, f api.RiskFinding) ui.View {
 	var p ui.Pairs
 	p.Add("finding", "%s, %s, since %s", resource.Last(f.Name), f.State, s.At(f.CreateTime))
-	if f.Problem != "" { // absent in earlier releases
-		p.Add("problem", "%s", f.Problem)
-	}
+	p.Add("problem", "%s", f.Problem)
 	p.Add("rule", "%s, which requires: %s", f.Rule, f.Title)
 	p.Add("subject", "%s", f.Label)
 	p.Add("resource", "%s", f.Resource)

@@ -87,18 +87,13 @@ func Check(a *cli.App) *cobra.Command {
 	return c
 }
 
-// missingVerdicts says why the safety of clusters is unknown. The findings alone do not: a controller of an earlier release has none
-// about safety, and neither has a cluster that no agent observes.
+// missingVerdicts says why the safety of clusters is unknown. The findings alone do not: a cluster that no agent observes has none.
 func missingVerdicts(s *cli.Session) (missing []error) {
 	cluster := s.NameIn("clusters", cli.Pick(s.Cluster, "-"))
 	query := op.GetDiagnosisQuery{Cluster: resource.Last(cluster), Brief: true, Summary: true}
 	d, _, err := cli.Get(s, op.GetDiagnosis(resource.Parent(cluster), query))
 	if err != nil {
 		return []error{fmt.Errorf("failed to read the verdicts on safety: %w", err)}
-	}
-
-	if len(d.Clusters) == 0 || d.Clusters[0].Verdict == nil {
-		return []error{errors.New("the controller gives no verdict on safety; it needs release 1.0.0 or later")}
 	}
 
 	for _, c := range d.Clusters {

@@ -88,15 +88,7 @@ func examine(s *cli.Session, l doctor.Limits) (examination, error) {
 func (e *examination) diagnoseLocally(s *cli.Session, cluster string, l doctor.Limits, cause error) {
 	nodes, _, _, err := cli.List(s, op.ListNodes(cluster), 0)
 	e.diagnosis = doctor.Diagnose(doctor.Facts{Now: e.now, Status: *e.status, Nodes: nodes}, l)
-	if err != nil || !fault.Is(cause, fault.NotFound) {
-		e.missing = append(e.missing, cmp.Or(err, cause))
-		return
-	}
-	e.diagnosis.Findings = append(e.diagnosis.Findings, doctor.Finding{
-		Severity: doctor.Info, Code: "older-controller", Check: health.CheckControllers, Subject: "system",
-		Message: e.status.Controller + " runs an older release, so HSMs, Vault, issuers, policies and templates were " +
-			"not checked",
-		Next: "csm key hsm list; csm key vault status; csm ca list   # or finish the upgrade: csm system plan-upgrade"})
+	e.missing = append(e.missing, cmp.Or(err, cause))
 }
 
 // outdated returns an error if the controller cannot know of new problems.

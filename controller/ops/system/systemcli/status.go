@@ -85,9 +85,7 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 
 	p.Add("system", "%s  %s", st.ClusterID, state)
 	p.Add("leader", "%s", cli.Pick(st.Leader, "unknown"))
-	if st.Writes != "" { // a controller of an earlier release does not say
-		p.Add("writes", "%s", st.Writes)
-	}
+	p.Add("writes", "%s", st.Writes)
 	addProblems(s, &p, st, warnings)
 
 	p.Add("answered by", "%s", st.Controller)
@@ -102,7 +100,7 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	if err := s.Print(ui.View{Pairs: p}); err != nil {
 		return err
 	}
-	if len(st.Regions) > 0 { // a controller of an earlier release reports none
+	if len(st.Regions) > 0 { // none if the caller's role does not cover the system
 		fmt.Fprintln(s.Out)
 		if err := s.Print(ui.View{Table: regionTable(s, st)}); err != nil {
 			return err

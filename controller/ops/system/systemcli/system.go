@@ -47,8 +47,8 @@ func systemToken(a *cli.App) *cobra.Command {
 	var ttl time.Duration
 	var body api.CreateControllerJoinTokenRequest
 	c := &cobra.Command{Use: "join-command",
-		Short: "Create a join token for a controller, and print the commands that use it",
-		Args:  cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"create"}, // as in released scripts
+		Short:   "Create a join token for a controller, and print the commands that use it",
+		Args:    cobra.NoArgs,
 		Example: "  csm system join-command --controller csm4\n  csm system join-command -o json | jq -r .token"}
 	c.Flags().Var(duration.Flag(&ttl, time.Hour), "ttl", "token lifetime")
 	c.Flags().IntVar(&body.Uses, "uses", 1, "how often the token can be used")

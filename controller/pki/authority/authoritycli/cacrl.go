@@ -83,17 +83,11 @@ func listing(s *cli.Session, arg string) (names []string, err error) {
 }
 
 func crlsOf(s *cli.Session, issuer string, build, completeOnly bool) (lists []api.CRL, raws []any, err error) {
-	send, r := cli.Get[api.CRLs], op.ListCRLs(issuer, op.ListCRLsQuery{})
+	send, r := cli.Get[api.CRLs], op.ListCRLs(issuer, op.ListCRLsQuery{CompleteOnly: completeOnly})
 	if build {
 		send, r = cli.Send, op.BuildCRLs(issuer)
 	}
 	all, raw, err := send(s, r)
-	if fault.Is(err, fault.Unavailable) && completeOnly && !build {
-		// Perhaps only a delta list is missing. This is the second try because older controllers refuse the parameter.
-		if complete, body, again := cli.Get(s, op.ListCRLs(issuer, op.ListCRLsQuery{CompleteOnly: true})); again == nil {
-			all, raw, err = complete, body, nil
-		}
-	}
 	if err != nil {
 		return nil, nil, err
 	}

@@ -27,7 +27,11 @@ func caExport(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		anchors, err := certificate.DecodePEM(append(pem, cqlRoots(s)...))
+		roots, err := cqlRoots(s)
+		if err != nil {
+			return err
+		}
+		anchors, err := certificate.DecodePEM(append(pem, roots...))
 		if err != nil {
 			return err
 		}
@@ -36,19 +40,16 @@ func caExport(a *cli.App) *cobra.Command {
 }
 
 // cqlRoots returns, in PEM, the further roots that the clients of the cluster in --cluster need. The context's cluster does
-// not count, because the file may be a truststore of a server. Earlier releases ignored the flag, so a failure only warns.
-func cqlRoots(s *cli.Session) string {
+// not count, because the file may be a truststore of a server.
+func cqlRoots(s *cli.Session) (string, error) {
 	if !s.Cmd.Flags().Changed("cluster") {
-		return ""
+		return "", nil
 	}
 
 	cluster, err := s.ClusterName("")
-	var v api.CQLAuthority
-	if err == nil {
-		v, _, err = cli.Get(s, op.GetCQLAuthority(cluster))
-	}
 	if err != nil {
-		s.Say("warning: the file may lack the root of the cluster's CQL ports: %v", err)
+		return "", err
 	}
-	return v.Roots
+	v, _, err := cli.Get(s, op.GetCQLAuthority(cluster))
+	return v.Roots, err
 }
