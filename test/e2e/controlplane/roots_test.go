@@ -55,7 +55,7 @@ func TestARootElsewhereSignsOurIssuer(t *testing.T) {
 	t.Parallel()
 	for root, request := range map[string]string{
 		"subordinate": "mv %s/csm-issuer.csr issuer.csr",
-		"offline":     "csm ca csr root --region eu-west --key hsm > issuer.csr; csm key hsm keys csm1.rack | grep authorities/root",
+		"offline":     "csm ca csr root --region eu-west --key-protection hsm > issuer.csr; csm key hsm keys csm1.rack | grep authorities/root",
 	} {
 		t.Run(root, func(t *testing.T) {
 			t.Parallel()

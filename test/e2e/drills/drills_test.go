@@ -345,7 +345,7 @@ func TestATokenIsLostAndItsCAsSignByAnother(t *testing.T) {
 		rudehsm.Build(t), token.Label, pin, strings.Join(token.Env, ", ")), regions...)
 	w.backup()
 	w.refused(4, "there is no HSM token", "drill", "run", "hsm-token-lost", "--token", "csm1.other", "--dry-run")
-	if out, code := w.csm("ca", "create", "prod", "--region", "eu-west", "--key", "hsm"); code != 0 {
+	if out, code := w.csm("ca", "create", "prod", "--region", "eu-west", "--key-protection", "hsm"); code != 0 {
 		t.Fatal(out)
 	}
 	out, code := w.drill("hsm-token-lost", "--token", "csm1.rack", "--for", "4s", "--wait")

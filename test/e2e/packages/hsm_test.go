@@ -129,7 +129,7 @@ printf 1234 >/var/lib/csm/token.pin && chmod 600 /var/lib/csm/token.pin && chown
 	s.do("cat >>/etc/csm/controller.yaml <<'EOF'\n" + hsmSection + "EOF")
 	s.do("systemctl restart csm-controller")
 	s.until("csm key hsm list", has("ready"))
-	s.do("csm ca create vault --key hsm && csm key hsm test csm1.rack-a")
+	s.do("csm ca create vault --key-protection hsm && csm key hsm test csm1.rack-a")
 	t.Run("a drop-in gives it a group and a device", func(t *testing.T) { dropsIn(s.as(t)) })
 }
 

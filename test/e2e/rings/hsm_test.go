@@ -33,7 +33,7 @@ func TestARingMovesToACAInHSMsUnderLoad(t *testing.T) {
 	e := layUnder(t, controllers.Options{Env: func(n int) []string { return hsms[n-1].Env },
 		Extra: fmt.Sprintf("hsm: {tokens: [{name: rack, module: %s, label: ca, pin: \"file:%s\"}]}\n", rudehsm.Build(t), pin)})
 	e.equip()
-	e.csm("ca", "create", "prod", "--region", "eu-west,us-east,ap-south", "--key", "hsm")
+	e.csm("ca", "create", "prod", "--region", "eu-west,us-east,ap-south", "--key-protection", "hsm")
 	if shown := e.csm("ca", "get", "prod"); strings.Count(shown, "P-384 (hsm), ML-DSA-65 (sealed-by-hsm)") != 4 {
 		t.Errorf("keys outside of the HSMs: %s", shown)
 	}

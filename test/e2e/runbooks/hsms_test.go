@@ -48,7 +48,7 @@ func TestTheRunbooksOfHSMs(t *testing.T) {
 		b: rudehsm.NewToken(t, "prod", "1234")}
 	h.enter("1234")
 	h.equip(0, "rack-a", h.a)
-	h.expect("csm ca create prod --region eu-west --key hsm", 0, "eu-west-1")
+	h.expect("csm ca create prod --region eu-west --key-protection hsm", 0, "eu-west-1")
 	h.copy(h.a, h.b)
 	h.equip(1, "rack-b", h.b)
 	h.request()
@@ -160,7 +160,7 @@ func (h hsms) revocationLate() {
 	for _, token := range []*rudehsm.Token{h.a, h.b} {
 		token.Rules.Set("* return DEVICE_ERROR")
 	}
-	h.expect(fmt.Sprintf("csm certificate revoke --key %s/app.csr --why superseded --yes", h.p.Dir), 0)
+	h.expect(fmt.Sprintf("csm certificate revoke --public-key %s/app.csr --why superseded --yes", h.p.Dir), 0)
 	h.expect("csm ca crl prod", 5, "could not be signed")
 	h.expect("csm doctor", 10, "no valid revocation list of tenants/default/authorities/prod/issuers/eu-west-1",
 		"runbooks/revocation-late.md")

@@ -39,7 +39,7 @@ func TestTheRunbookOfVault(t *testing.T) {
 	w.operator = operator{t, found(t, controllers.Options{Dir: dir, Bin: bin, Extra: config}), bin, nil, t}
 	w.context()
 	w.request()
-	w.expect("csm ca create prod --region eu-west --key vault --signatures hybrid", 0, "eu-west-1")
+	w.expect("csm ca create prod --region eu-west --key-protection vault --signatures hybrid", 0, "eu-west-1")
 	w.expect("csm key vault test", 0, "csm3", "seal", "sign", "decrypt")
 	w.sealed()
 	w.secretIDExpired()

@@ -61,7 +61,7 @@ func TestTheCAOfARingIsImportedAndItsKeyIsNeverSeen(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	dir, key := ringCA(t, u.w.Log.Clock.Now())
-	args := []string{"ca", "import", "ring", "--key", filepath.Join(dir, "ca.key"), "--chain", filepath.Join(dir, "ca.pem"),
+	args := []string{"ca", "import", "ring", "--key-file", filepath.Join(dir, "ca.key"), "--chain", filepath.Join(dir, "ca.pem"),
 		"--region", "eu"}
 	if r := u.exits(2, u.run(args...)); !strings.Contains(r.err, "--key-password-file") {
 		t.Error(r.err)

@@ -166,7 +166,7 @@ func TestACertificateIsExportedForOtherSoftware(t *testing.T) {
 
 	for f, format := range map[string]keystore.Format{"pkcs12": keystore.PKCS12, "jks": keystore.JKS} {
 		file := out + "." + f
-		u.ok(export("--format", f, "--key", out, "--password-file", pass, "--out", file))
+		u.ok(export("--format", f, "--key-file", out, "--password-file", pass, "--out", file))
 		if k, err := keystore.DecodeKeyStore(format, u.read(file), []byte("changeit")); err != nil || len(k.Chain) != 2 {
 			t.Errorf("%s: %v", f, err)
 		}
@@ -180,12 +180,12 @@ func TestACertificateIsExportedForOtherSoftware(t *testing.T) {
 		}
 	}
 	u.says(2, export("--format", "pkcs12", "--password-file", pass, "--out", out+".x"), "--key")
-	u.says(2, export("--format", "pkcs12", "--key", u.w.AdaKey, "--password-file", pass, "--out", out+".x"),
+	u.says(2, export("--format", "pkcs12", "--key-file", u.w.AdaKey, "--password-file", pass, "--out", out+".x"),
 		"does not hold the private key")
-	u.says(2, export("--format", "pkcs12", "--key", out+".jks", "--password-file", pass, "--out", out+".x"), "--key-password-file")
-	u.says(2, export("--format", "pkcs12", "--key", out+".jks", "--key-password-file", u.file("wrong", "nottheone"),
+	u.says(2, export("--format", "pkcs12", "--key-file", out+".jks", "--password-file", pass, "--out", out+".x"), "--key-password-file")
+	u.says(2, export("--format", "pkcs12", "--key-file", out+".jks", "--key-password-file", u.file("wrong", "nottheone"),
 		"--password-file", pass, "--out", out+".x"), "does not open")
-	u.ok(export("--format", "pem", "--key", out+".jks", "--key-password-file", pass, "--out", out+".again"))
+	u.ok(export("--format", "pem", "--key-file", out+".jks", "--key-password-file", pass, "--out", out+".again"))
 	u.says(2, export("--format", "p12"), "pkcs12")
 	u.w.Pass(25 * time.Hour)
 	u.says(0, export(), "expired")

@@ -33,7 +33,7 @@ func TestAKeyThatCannotSignARequestIsProvedByAChallenge(t *testing.T) {
 		return path
 	}
 	issue := func(key string, more ...string) result {
-		return u.run(append([]string{"certificate", "issue", "--ca", "internal", "--subject", "inbox", "--key", key}, more...)...)
+		return u.run(append([]string{"certificate", "issue", "--ca", "internal", "--subject", "inbox", "--key-file", key}, more...)...)
 	}
 	for _, k := range []algorithm.Key{algorithm.MLKEM512, algorithm.MLKEM768, algorithm.MLKEM1024} {
 		key := file(string(k), k)

@@ -67,7 +67,7 @@ func TestEveryCertificateOfAKeyIsRevoked(t *testing.T) {
 	file, one := u.issued(csr)
 	_, two := u.issued(csr)
 	_, other := u.issued(u.w.CSR("other.example"))
-	if r := u.ok(u.run("certificate", "revoke", "--key", file, "--why", "keyCompromise", "--yes")); !strings.Contains(r.out,
+	if r := u.ok(u.run("certificate", "revoke", "--public-key", file, "--why", "keyCompromise", "--yes")); !strings.Contains(r.out,
 		"2 certificates") {
 		t.Errorf("%s", r.out)
 	}
@@ -79,7 +79,7 @@ func TestEveryCertificateOfAKeyIsRevoked(t *testing.T) {
 	if err := os.WriteFile(private, []byte("-----BEGIN PRIVATE KEY-----\nMAA=\n-----END PRIVATE KEY-----\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if r := u.run("certificate", "revoke", "--key", private, "--yes"); r.code != 2 || !strings.Contains(r.err, "openssl pkey") {
+	if r := u.run("certificate", "revoke", "--public-key", private, "--yes"); r.code != 2 || !strings.Contains(r.err, "openssl pkey") {
 		t.Errorf("%+v", r)
 	}
 }

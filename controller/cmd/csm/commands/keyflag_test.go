@@ -35,9 +35,6 @@ func TestKeyIsTheClientsKeyOnEveryCommand(t *testing.T) {
 func TestAnUnknownKeyProtectionIsRefusedWithTheKnownOnes(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
-	for _, flag := range []string{"--key-protection", "--key"} {
-		u.says(2, u.run("ca", "create", "prod", flag, "pkcs11"), "hsm, vault, any")
-		u.says(2, u.run("ca", "csr", "prod", "--region", "eu", flag, "HSM"), "hsm, vault, any")
-	}
-	u.ok(u.run("ca", "create", "prod", "--key", "any"))
+	u.says(2, u.run("ca", "create", "prod", "--key-protection", "pkcs11"), "hsm, vault, any")
+	u.says(2, u.run("ca", "csr", "prod", "--region", "eu", "--key-protection", "HSM"), "hsm, vault, any")
 }

@@ -135,7 +135,7 @@ func caCreate(a *cli.App) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&body.DisplayName, "display-name", "", "display name")
 	f.StringVar(&body.Algorithm, "algorithm", "P-384", "P-384, P-521 or RSA-4096")
-	keyProtectionFlag(a, c, &body.KeyProtection)
+	keyProtectionFlag(c, &body.KeyProtection)
 	f.StringVar(&body.Signatures, "signatures", "", signaturesHelp)
 	f.StringVar(&body.SecondKey, "second-key", "", "post-quantum key of the root: ML-DSA-65 (default) or ML-DSA-87")
 	f.StringVar(&body.Parent, "parent", "",

@@ -22,7 +22,7 @@ func caCSR(a *cli.App) *cobra.Command {
 		"hybrid when your CA is, and copies the extension 2.5.29.72; else classical (default that of the root)")
 	c.Flags().BoolVar(&body.Cross, "cross", false, "request a cross-certificate for the root instead; creates no key")
 	c.MarkFlagsOneRequired("region", "cross")
-	keyProtectionFlag(a, c, &body.KeyProtection)
+	keyProtectionFlag(c, &body.KeyProtection)
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name := s.AuthorityName(args[0])
 		pem, _, err := cli.Send(s, op.RequestIssuer(name, body))

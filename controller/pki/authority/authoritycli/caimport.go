@@ -38,7 +38,6 @@ func caImport(a *cli.App) *cobra.Command {
 	f.StringArrayVar(&chain, "chain", nil, "file with the certificate of the CA and those above it; repeat for each file")
 	f.StringVar(&region, "region", "", "region for which it signs; under a root, an issuing CA is made for it")
 	f.StringVar(&crl, "crl", "", "file with the newest revocation list of the CA, PEM or DER; the lists of CSM keep its entries")
-	a.KeyAlias(c, "key-file", func(string, []string) bool { return uri == "" && !a.KeyMatchesCert() })
 	_ = c.MarkFlagRequired("chain")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if uri == "" && keyuri.Is(key) { // as OpenSSL takes a URI in place of a file

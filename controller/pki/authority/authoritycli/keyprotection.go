@@ -1,15 +1,11 @@
 package authoritycli
 
 import (
-	"errors"
-	"io/fs"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -22,23 +18,15 @@ const keyHelp = "With --key-protection hsm, an HSM makes the classical keys of t
 var keyProtections = []string{"hsm", "vault", "any"}
 
 // keyProtectionFlag adds --key-protection to a command that makes keys of CAs.
-func keyProtectionFlag(a *cli.App, c *cobra.Command, value *string) {
+func keyProtectionFlag(c *cobra.Command, value *string) {
 	const flag = "key-protection"
 	c.Flags().StringVar(value, flag, "", "where the keys are made and kept: hsm, vault, or any (default: encrypted in the state)")
 	_ = c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(keyProtections, cobra.ShellCompDirectiveNoFileComp))
-	a.KeyAlias(c, flag, func(key string, _ []string) bool { return slices.Contains(keyProtections, key) || !mayBeFile(key) })
-	alias := c.PreRunE
-	c.PreRunE = func(cmd *cobra.Command, args []string) error {
-		if err := alias(cmd, args); err != nil || *value == "" || slices.Contains(keyProtections, *value) {
-			return err
+	c.PreRunE = func(*cobra.Command, []string) error {
+		if *value == "" || slices.Contains(keyProtections, *value) {
+			return nil
 		}
 		return fault.New(fault.Invalid, "usage", "%.80q is not a place for the keys of a CA", *value).
 			Do("use --key-protection with one of %s", strings.Join(keyProtections, ", "))
 	}
-}
-
-// mayBeFile is false for a bare word that names no file.
-func mayBeFile(name string) bool {
-	_, err := os.Stat(name)
-	return strings.ContainsAny(name, `./\`) || !errors.Is(err, fs.ErrNotExist)
 }

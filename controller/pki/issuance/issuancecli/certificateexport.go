@@ -37,10 +37,6 @@ func certificateExport(a *cli.App) *cobra.Command {
 		cobra.FixedCompletions([]string{string(certificate.SeedForm), string(certificate.ExpandedForm), string(certificate.BothForms)},
 			cobra.ShellCompDirectiveNoFileComp))
 	f.BoolVar(&root, "root", false, "add the root to the chain")
-	a.KeyAlias(c, "key-file", func(string, []string) bool {
-		format, _ := keystore.ParseFileFormat(file.Format) // Prepare reports a wrong format
-		return !a.KeyMatchesCert() || format.NeedsKey()
-	})
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if file.KeyForm != "" && key == "" {
 			return fault.New(fault.Invalid, "usage", "--key-format is about the private key in --key-file").

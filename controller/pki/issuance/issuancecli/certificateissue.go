@@ -81,7 +81,6 @@ func issueCommand(a *cli.App, c *cobra.Command) *cobra.Command {
 	}
 	to.flags(c)
 	f.StringVar(&body.StoreAs, "store-as", "", "also store the certificate in Vault under this name")
-	a.KeyAlias(c, "key-file", func(string, []string) bool { return csr == "" && body.ServerKey == "" && !a.KeyMatchesCert() })
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if err := to.fits(s, csr, body.ServerKey, own.file); err != nil {
 			return err

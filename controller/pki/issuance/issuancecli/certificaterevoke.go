@@ -40,10 +40,6 @@ func certificateRevoke(a *cli.App) *cobra.Command {
 		"revoke all certificates of this key: its SHA-256, or a PEM file with a certificate, request or public key")
 	c.Flags().StringVar(&issuer, "issuer", "", "CA/ISSUER of the serial number; without a serial, revoke all its certificates")
 	c.Flags().StringArrayVar(&from, "from", nil, "revocation list or audit export; the arguments are further files")
-	// A script that passes its login and an empty certificate name must not revoke the certificates of its own key.
-	a.KeyAlias(c, "public-key", func(_ string, args []string) bool {
-		return len(args)+len(from) == 0 && issuer == "" && !a.KeyMatchesCert()
-	})
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if len(from) == 0 && !c.Flags().Changed("why") && s.Reason != why && slices.Contains(revocationReasons, s.Reason) {
 			s.Say("warning: --reason is only a note; to revoke for this reason, repeat the command with --why %s", s.Reason)

@@ -16,7 +16,7 @@ import { packDriverFiles } from './driverFiles'
 import { type Driver, drivers } from './drivers'
 import { OtherRoots } from './OtherRoots'
 
-const storeCommands = `csm certificate export CERTIFICATE --format pkcs12 --key key.pem --out keystore.p12
+const storeCommands = `csm certificate export CERTIFICATE --format pkcs12 --key-file key.pem --out keystore.p12
 csm certificate export CERTIFICATE --format truststore --out truststore.p12`
 
 /** The files and the configuration with which a driver uses an application's certificate. */
