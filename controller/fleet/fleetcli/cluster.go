@@ -48,7 +48,7 @@ func clusterList(a *cli.App) *cobra.Command {
 
 // clustersWithStatus shows people each cluster's verdict in place of "active", which would pass for healthy.
 func clustersWithStatus(s *cli.Session, clusters []api.Cluster) ui.View {
-	if !ui.Terminal(s.Out) || s.Format() != "table" {
+	if s.Format() != "table" {
 		return clustersView(s, clusters)
 	}
 

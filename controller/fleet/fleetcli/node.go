@@ -38,7 +38,6 @@ func nodesView(s *cli.Session, ns []api.Node) ui.View {
 		{Name: "MODE", Style: cli.StateStyle}, {Name: "CONNECTED", Style: cli.StateStyle}, {Name: "DC/RACK"},
 		{Name: "STORES", Style: cli.StateStyle}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "NAMES", Wide: true},
 		{Name: "CASSANDRA", Wide: true}, {Name: "AGENT", Wide: true}, {Name: "WHY"}}}
-	terminal := ui.Terminal(s.Out)
 	firstWith := map[string]string{} // by the text of WHY
 
 	for _, n := range ns {
@@ -47,17 +46,17 @@ func nodesView(s *cli.Session, ns []api.Node) ui.View {
 		if n.Agent.Hold != "" {
 			mode += "*"
 		}
-		if terminal && n.State == "active" { // an active agent does not mean that Cassandra runs
+		if n.State == "active" { // an active agent does not mean that Cassandra runs
 			n.State = cmp.Or(n.Liveness, n.State)
 		}
-		if first, repeated := firstWith[n.Why]; terminal && repeated {
+		if first, repeated := firstWith[n.Why]; repeated && s.Format() != "wide" {
 			n.Why = "like " + first
 		} else if n.Why != "" && n.Why != nodehealth.AllWell {
 			firstWith[n.Why] = cli.Short(n.Name)
 		}
 		t.Add(cli.Short(n.Name), n.State, mode, connectedCell(n),
 			strings.Trim(n.Instance.Datacenter+"/"+n.Instance.Rack, "/"), stores, s.Ago(until),
-			cli.NamesCell(n.Names.DNS, n.Names.IPs), n.Instance.Version, n.Agent.Version, describeWhy(s, n.Why))
+			cli.NamesCell(n.Names.DNS, n.Names.IPs), n.Instance.Version, n.Agent.Version, plainWhy(n.Why))
 	}
 	return ui.View{Table: t}
 }
@@ -123,7 +122,7 @@ func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 	}
 	var p ui.Pairs
 	p.Add("node", "%s", n.Name)
-	p.Add("why", "%s", describeWhy(s, n.Why))
+	p.Add("why", "%s", plainWhy(n.Why))
 	p.Add("state", "%s", strings.TrimSpace(n.State+"  "+n.StateReason))
 	p.Add("liveness", "%s", n.Liveness)
 	p.Add("uid", "%s  incarnation %d", n.UID, n.Incarnation)
@@ -284,7 +283,7 @@ func nodeRenew(a *cli.App) *cobra.Command {
 			return err
 		}
 		if !s.Wait || s.DryRun {
-			return s.Print(ui.View{Object: raw, Prose: true, Text: fmt.Sprintf("%s: %s\n", cli.Short(name), describeWhy(s, r.Node.Why)),
+			return s.Print(ui.View{Object: raw, Prose: true, Text: fmt.Sprintf("%s: %s\n", cli.Short(name), plainWhy(r.Node.Why)),
 				Name: func(any) string { return name }})
 		}
 		n, raw, err := waitForNode(s, name, store, r)
@@ -303,7 +302,7 @@ func waitForNode(s *cli.Session, name, store string, r api.Renewal) (api.Node, j
 	line := s.Progress()
 	moved := false
 	var raw json.RawMessage
-	line.Show("%s: %s", cli.Short(name), describeWhy(s, n.Why))
+	line.Show("%s: %s", cli.Short(name), plainWhy(n.Why))
 	if err := stuck(n, store); err != nil {
 		line.Done()
 		return n, nil, err
@@ -314,7 +313,7 @@ func waitForNode(s *cli.Session, name, store string, r api.Renewal) (api.Node, j
 		if done && n.Why == nodehealth.AllWell {
 			line.Show("%s: renewed", cli.Short(name))
 		} else {
-			line.Show("%s: %s", cli.Short(name), describeWhy(s, n.Why))
+			line.Show("%s: %s", cli.Short(name), plainWhy(n.Why))
 		}
 		if err == nil && done {
 			return cli.ErrDone

@@ -39,29 +39,21 @@ func ReadSummaries(ctx context.Context, s *cli.Session, cluster string) []api.Cl
 	return d.Clusters
 }
 
-// SummaryTable has one line for each cluster. People get its verdict. Scripts read the status in that column.
+// SummaryTable has one line for each cluster, with its verdict.
 func SummaryTable(s *cli.Session, all []api.ClusterSummary) *ui.Table {
-	styles, forPeople := map[string]ui.Style{}, isForPeople(s)
-	answer := ui.Column{Name: "STATUS", Style: statusStyle}
-	if forPeople {
-		answer = ui.Column{Name: "VERDICT", Style: func(title string) ui.Style { return styles[title] }}
-	}
+	styles := map[string]ui.Style{}
+	answer := ui.Column{Name: "VERDICT", Style: func(title string) ui.Style { return styles[title] }}
 
 	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, answer, {Name: "RUNNING", Right: true}, {Name: "PROBLEMS", Right: true},
 		{Name: "NEXT EXPIRY", Style: cli.Expiry}, {Name: "IN PROGRESS"}}}
 	for _, c := range all {
-		word := c.Status
-		if forPeople {
-			word = verdictOf(c).Title
-			styles[word] = verdictStyle(c)
-		}
+		word := verdictOf(c).Title
+		styles[word] = verdictStyle(c)
 		t.Add(resource.Last(c.Cluster), word, fmt.Sprintf("%d/%d", c.Running, c.Nodes), strconv.Itoa(c.Problems), s.Ago(c.NextExpiry),
 			describeWork(s, c.Work))
 	}
 	return t
 }
-
-func isForPeople(s *cli.Session) bool { return ui.Terminal(s.Out) && s.Format() == "table" }
 
 func verdictOf(c api.ClusterSummary) api.ClusterVerdict {
 	return *cmp.Or(c.Verdict, &api.ClusterVerdict{})
@@ -128,11 +120,6 @@ func describeProved(sum api.ClusterSummary) string {
 	return text + " (CA " + strings.Join(ids, " and ") + ")"
 }
 
-func statusStyle(status string) ui.Style {
-	return map[string]ui.Style{"ok": ui.Good, "critical": ui.Bad, "warning": ui.Warn, "waiting": ui.Warn, "frozen": ui.Warn,
-		"unknown": ui.Warn}[status]
-}
-
 func showCluster(s *cli.Session, name string) error {
 	c, raw, err := cli.Get(s, op.GetCluster(name))
 	if err != nil {
@@ -149,7 +136,7 @@ func showCluster(s *cli.Session, name string) error {
 		return s.PrintRaw(raw, row)
 	}
 
-	if !ui.Terminal(s.Out) || s.Format() == "wide" { // scripts read this row
+	if s.Format() == "wide" {
 		if err := s.Print(row); err != nil {
 			return err
 		}
@@ -166,7 +153,7 @@ func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.P
 	if sum.Verdict != nil {
 		p.Add("verdict", "%s\n%s", sum.Verdict.Title, ui.OneLine(sum.Verdict.Text))
 	}
-	if hidesWeakness(sum) || sum.Safety != nil && !isForPeople(s) { // scripts read this line
+	if hidesWeakness(sum) || sum.Safety != nil && s.Format() == "wide" {
 		p.Add("safety", "%s", describeSafety(sum.Safety))
 	}
 	p.Add("status", "%s", sum.Status)
@@ -242,7 +229,7 @@ func describeProblems(s *cli.Session, sum api.ClusterSummary) string {
 	if len(causes)+len(waits) == 0 {
 		return adviseOnUnknown(sum)
 	}
-	if more := len(causes) - maxCauses; more > 0 && ui.Terminal(s.Out) {
+	if more := len(causes) - maxCauses; more > 0 && s.Format() != "wide" {
 		causes = append(causes[:maxCauses], fmt.Sprintf("%d more: %s\n", more, health.NewCommand(sum.Cluster, "csm doctor").Line))
 	}
 	return "\n" + strings.Join(append(causes, cli.CauseParagraphs(waits)...), "")

@@ -54,7 +54,7 @@ func explainNode(s *cli.Session, arg string) error {
 		return err
 	}
 
-	text := describeWhy(s, n.Why) + "\n"
+	text := plainWhy(n.Why) + "\n"
 	for _, c := range problemsOf(n) {
 		if c.Severity == health.Info || strings.Contains(n.Why, c.Message+"; "+c.Remedy) { // printed already
 			continue
@@ -72,14 +72,7 @@ func explainNode(s *cli.Session, arg string) error {
 	return s.Print(ui.View{Object: raw, Prose: true, Text: text})
 }
 
-// describeWhy gives people a plain word for nodehealth.AllWell. Scripts compare with that text, so pipes and the API keep it.
-func describeWhy(s *cli.Session, why string) string {
-	if !ui.Terminal(s.Out) {
-		return why
-	}
-	return plainWhy(why)
-}
-
+// plainWhy gives people a plain word for nodehealth.AllWell, which is the text of the API.
 func plainWhy(why string) string {
 	if rest, isWell := strings.CutPrefix(why, nodehealth.AllWell); isWell {
 		return "healthy" + rest

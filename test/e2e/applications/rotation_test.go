@@ -26,7 +26,7 @@ func TestARootRotationWaitsForALiveBundle(t *testing.T) {
 	r.prints(r.admin, "csm rotation start --bake 0s --reason test --except unseen --plan "+planHash.FindStringSubmatch(plan)[1]+rotation, 0)
 
 	t.Log(r.await("csm rotation explain -c prod", "version 1 of the bundle orders-prod"))
-	r.await("csm status", "was made before the cluster prod got its present CA")
+	r.await("csm status -o wide", "was made before the cluster prod got its present CA")
 	r.connect("orders.zip") // the gateway and the node still serve what the old file trusts
 
 	r.prints(r.alice, "csm bundle renew orders-prod --out next.zip", 0)

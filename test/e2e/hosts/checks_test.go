@@ -204,7 +204,7 @@ func (s *story) checkFindings() error {
 		return errors.Join(err, s.checkVerdict("warning"))
 	}
 
-	summary, failure := s.CSM(s.ctx, "cluster", "get", "shop")
+	summary, failure := s.CSM(s.ctx, "cluster", "get", "shop", "-o", "wide")
 	if !strings.Contains(summary, "shop shows no serious problem in") {
 		err = errors.Join(err, failure, fmt.Errorf("the summary: got %s, want a good verdict", summary))
 	}

@@ -256,7 +256,7 @@ func TestOneMoreRunNarrowsAClusterOfTheReleaseUnderLoad(t *testing.T) {
 func (s system) awaitDoctor(text string) {
 	s.t.Helper()
 	s.eventually(func() error {
-		if out, _ := s.Command(s.ctx, "doctor").CombinedOutput(); !strings.Contains(strings.Join(strings.Fields(string(out)), " "), text) {
+		if out, _ := s.Command(s.ctx, "doctor", "-o", "wide").CombinedOutput(); !strings.Contains(strings.Join(strings.Fields(string(out)), " "), text) {
 			return fmt.Errorf("csm doctor: got %s, want %q", out, text)
 		}
 		return nil

@@ -41,10 +41,10 @@ func (h *hour) views(p problem) []view {
 		local = p.says
 	}
 	return []view{
-		{operator, "csm status", "0 10", []string{name, p.says}},
-		{operator, "csm doctor", "10", []string{name, p.says}},
+		{operator, "csm status -o wide", "0 10", []string{name, p.says}},
+		{operator, "csm doctor -o wide", "10", []string{name, p.says}},
 		{operator, "csm check", "1 2", []string{name, p.says}},
-		{operator, "csm node list -c prod-eu", "0", []string{name, cmp.Or(p.listed, p.says)}},
+		{operator, "csm node list -c prod-eu -o wide", "0", []string{name, cmp.Or(p.listed, p.says)}},
 		{operator, "csm why prod-eu/" + name, "0 10", []string{p.says}},
 		{h.hosts[p.node], "csm-agent doctor", "0 10", []string{local}},
 		{operator, figures + " | grep ^csm_node_conditions", "0", []string{`type="` + p.kind + `"`}},
@@ -89,15 +89,15 @@ func (h *hour) well(after string) {
 	h.t.Helper()
 	operator := h.hosts[1]
 	views := []view{
-		{operator, "csm status", "0", []string{"healthy"}},
+		{operator, "csm status -o wide", "0", []string{"healthy"}},
 		{operator, "csm doctor", "0", nil},
 		{operator, "csm check", "0", []string{"CSM OK"}},
 		{operator, "! " + figures + ` | grep '^csm_node_conditions{.* [1-9]'`, "0", nil},
 	}
 	for _, n := range h.members {
 		name := fmt.Sprintf("prod-eu/n%d", n)
-		views = append(views, view{operator, "csm why " + name, "0", []string{"as it should be"}},
-			view{operator, "csm node list -c prod-eu | grep '^" + name + " '", "0", []string{"as it should be"}},
+		views = append(views, view{operator, "csm why " + name, "0", []string{"healthy"}},
+			view{operator, "csm node list -c prod-eu | grep '^" + name + " '", "0", []string{"healthy"}},
 			view{h.hosts[n], "csm-agent doctor", "0", nil})
 	}
 	h.agree(2*time.Minute, "after "+after, views)

@@ -94,7 +94,7 @@ func renewal(s *site) {
 		s.Errorf("the pushed neighbour did not prove the renewal: %+v", m)
 	}
 	s.untilGone()
-	s.wantText(s.csm("why", "n2"), "as it should be")
+	s.wantText(s.csm("why", "n2"), "healthy")
 }
 
 func rollback(s *site) {

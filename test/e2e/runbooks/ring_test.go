@@ -114,7 +114,7 @@ func (e *deployment) certificateExpired(t *testing.T) {
 	for _, a := range e.agents {
 		e.run(a)
 	}
-	out := e.expect("csm doctor -c prod-eu", 10, "Cassandra on prod-eu/n7, prod-eu/n8", "runbooks/certificate-expired.md",
+	out := e.expect("csm doctor -c prod-eu -o wide", 10, "Cassandra on prod-eu/n7, prod-eu/n8", "runbooks/certificate-expired.md",
 		"next: csm cluster reissue -c prod-eu --reason expired --dry-run")
 	if !strings.HasPrefix(out, "critical prod-eu/n7: do NOT restart Cassandra on ") {
 		t.Errorf("the first line is not the first rule: %s", out)

@@ -68,7 +68,7 @@ func TestTheAgentServesALaterMedusaThroughARotation(t *testing.T) {
 	s.run("mkdir etc; unzip -q shop-jobs.zip -d etc/jobs; mv later.ini medusa.ini")
 	s.launcher = "sh etc/jobs/run.sh"
 
-	s.eventually("the doctor names the missing role", `csm doctor 2>&1 | tr -s ' \n' ' ' | grep 'role "medusa" does not exist'`)
+	s.eventually("the doctor names the missing role", `csm doctor -o wide 2>&1 | tr -s ' \n' ' ' | grep 'role "medusa" does not exist'`)
 	s.run("csm cluster secure shop --yes; test ! -e shop-medusa.zip")
 	s.eventually("the agent edits medusa.ini", "grep certfile medusa.ini")
 	s.backsUp("later")

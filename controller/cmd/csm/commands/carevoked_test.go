@@ -55,7 +55,7 @@ func TestRevokingACAIsAsGuardedAsRetiringIt(t *testing.T) {
 	ada.prints(0, "approval fetch "+id)
 	ada.prints(0, "ca list", "revoked")
 	ada.prints(3, "ca create-issuer internal --region us", "internal/root is revoked", "csm ca create NEW")
-	ada.wantText(ada.run("status").out, "the root CA internal/root is revoked")
+	ada.wantText(ada.run("status", "-o", "wide").out, "the root CA internal/root is revoked")
 }
 
 func TestARevokedCASignsNothingAndItsRemedyWorks(t *testing.T) {

@@ -31,7 +31,7 @@ func TestTheShellIssuesNoCertificateThatTheClusterDoesNotRequire(t *testing.T) {
 	if strings.Contains(out, "userkey") {
 		t.Errorf("got %s, want a cqlshrc without a key", out)
 	}
-	u.omits("certificate list", "CN=cqlsh")
+	u.omits("certificate list -o wide", "CN=cqlsh")
 }
 
 func TestANewDatacenterRequiresNoMoreOfClientsThanItsCluster(t *testing.T) {

@@ -125,7 +125,7 @@ func (r *evictingRing) wantFormer(want string) {
 
 func (r *evictingRing) wantDoctor(parts ...string) {
 	r.t.Helper()
-	r.wantText(r.run("doctor").out, parts...)
+	r.wantText(r.run("doctor", "-o", "wide").out, parts...)
 }
 
 func (r *evictingRing) epoch() string {
@@ -211,7 +211,7 @@ func TestAStolenHostThatIsGoneTakesOneCommand(t *testing.T) {
 	r.confirms("node remove prod/n3 --stolen --reason stolen", "--rejoin")
 	r.wantFormer("n3 stolen")
 	r.prints(3, "node resume prod/n3 --reason found --yes")
-	r.wantText(r.run("status").out, "the internode port still accepts the key of n3 (stolen)")
+	r.wantText(r.run("status", "-o", "wide").out, "the internode port still accepts the key of n3 (stolen)")
 
 	r.result = "not-cut"
 	r.stepUntil("retire")

@@ -83,7 +83,7 @@ func TestEachViewOfATakeOverBeforeOnboardingNamesTheCommand(t *testing.T) {
 	const command = "`csm cluster adopt prod -T default`"
 	u := newUser(t)
 	u.foreignRing()
-	u.explains(u.run("doctor"), command)
+	u.explains(u.run("doctor", "-o", "wide"), command)
 	u.explains(u.exits(9, u.run("node", "renew", "prod/n1", "--wait")), command)
 	u.explains(u.exits(3, u.run("rollout", "plan", "-c", "prod")), command)
 	u.explains(u.ok(u.run("rotation", "plan", "-c", "prod", "--to", "internal")), command, "it cannot finish until")
@@ -111,7 +111,7 @@ func TestABlockedStoreIsNamedByThePlanAndEndsTheWait(t *testing.T) {
 		a.Instance.Findings = []*agentv1.Finding{{Code: "outside-roots", Severity: "error", Message: "outside",
 			Remedy: remedy, Blocks: true}}
 	})
-	u.explains(u.run("doctor"), remedy, "renews nothing")
+	u.explains(u.run("doctor", "-o", "wide"), remedy, "renews nothing")
 	u.explains(u.exits(9, u.run("node", "renew", "prod/n1", "--wait")), "waits for an operator", remedy)
 	u.explains(u.ok(u.run("rollout", "plan", "-c", "prod")), "prod/n2 is blocked", remedy)
 	u.begun("rollout")

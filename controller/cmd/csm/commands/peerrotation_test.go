@@ -81,13 +81,13 @@ func TestALeakedPeerCAIsRevokedAndReplacedInAnEmergency(t *testing.T) {
 	t.Parallel()
 	r := newPeerRing(newUser(t), 3)
 	r.revokeCA("internal", resource.Last(r.peerCAs()[0].Name), "key-compromise")
-	r.wantText(r.run("status").out, "internode ports of prod cannot be renewed", "is revoked")
+	r.wantText(r.run("status", "-o", "wide").out, "internode ports of prod cannot be renewed", "is revoked")
 
 	r.startRotation(" --emergency")
 	r.prints(3, "rotation rollback -c prod --reason test --yes", "cannot sign again")
 	r.runUntil("done")
 	r.wantOneCA()
-	if out := r.run("status").out; hasText(out, "cannot be renewed") || hasText(out, "is revoked") {
+	if out := r.run("status", "-o", "wide").out; hasText(out, "cannot be renewed") || hasText(out, "is revoked") {
 		t.Errorf("got a problem after the rotation: %s", out)
 	}
 }
@@ -101,7 +101,7 @@ func TestAPeerCAThatTheBackupLacksIsReportedAndReplaced(t *testing.T) {
 	r.confirms("backup resume")
 	r.w.RunLoop("create peer CAs")
 	r.wantPeerCAs(1)
-	r.wantText(r.run("status").out, "internode ports of prod cannot be renewed")
+	r.wantText(r.run("status", "-o", "wide").out, "internode ports of prod cannot be renewed")
 	r.prints(0, "ca create next --region eu")
 	r.prints(3, "rotation plan -c prod --to next", "--internode")
 
@@ -123,7 +123,7 @@ func TestAPeerCAThatTheBackupLacksIsReportedAndReplaced(t *testing.T) {
 	r.finishRotation()
 	r.wantOneCA()
 	r.must(firstClaim())
-	if out := r.run("status").out; hasText(out, "cannot be renewed") {
+	if out := r.run("status", "-o", "wide").out; hasText(out, "cannot be renewed") {
 		t.Errorf("got a problem after the rotation: %s", out)
 	}
 }

@@ -78,7 +78,7 @@ func TestAnOpenPortPagesUntilItIsAccepted(t *testing.T) {
 	agent.Report()
 	u.prints(2, "check safety")
 	u.prints(0, "check cassandra") // the released exit codes stay
-	u.prints(0, "doctor", "port 8778 (Jolokia) gives control without a login")
+	u.prints(0, "doctor -o wide", "port 8778 (Jolokia) gives control without a login")
 	u.prints(0, "protection prove prod", "csm protection accept prod --port 8778")
 
 	u.prints(2, "protection accept prod --reason firewall --yes")
@@ -89,11 +89,11 @@ func TestAnOpenPortPagesUntilItIsAccepted(t *testing.T) {
 	u.prints(2, "check safety")
 
 	u.prints(0, "protection accept prod --port 8778 --reason firewall --yes", "Still open", "accepted it: firewall")
-	u.omits("doctor", "gives control")
+	u.omits("doctor -o wide", "gives control")
 	u.prints(0, "audit search --action protection.accept", "protection.accept")
 
 	u.prints(0, "protection accept prod --port 8778 --withdraw")
-	u.prints(0, "doctor", "port 8778")
+	u.prints(0, "doctor -o wide", "port 8778")
 }
 
 func TestNoMigrationIsPlannedThatWouldMoveANodeOrCloseItsSecondPort(t *testing.T) {

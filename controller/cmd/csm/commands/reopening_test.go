@@ -57,12 +57,12 @@ func TestAReopeningLeavesSecurityEventsAndANotice(t *testing.T) {
 	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_KEPT)
 	start, end := restart.Format(time.RFC3339), u.w.Log.Clock.Now().UTC().Format(time.RFC3339)
 	u.prints(0, "audit search --security --action reopening.end -o json", start, end, "logins")
-	u.prints(0, "cluster get prod", "between "+start+" and "+end, "password hashes", "change the passwords", "csm protection dismiss prod")
+	u.prints(0, "cluster get prod -o wide", "between "+start+" and "+end, "password hashes", "change the passwords", "csm protection dismiss prod")
 
 	u.prints(2, "protection dismiss prod")
 	u.prints(0, "protection dismiss prod --reason changed --dry-run")
 	u.prints(0, "protection dismiss prod --reason changed", "Dismissed: between")
-	u.omits("cluster get prod", "ran without")
+	u.omits("cluster get prod -o wide", "ran without")
 	if got := u.oneAuditEntry("--security", "--action", "reopening.dismiss", "--result", "ok").Reason; got != "changed" {
 		t.Errorf("got the reason %q, want changed", got)
 	}
@@ -84,7 +84,7 @@ func TestAnOpenPortIsAReopening(t *testing.T) {
 	agent.Instance.Migration.Doors.Listeners.Listeners = nil
 	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_KEPT)
 	u.oneAuditEntry("--security", "--action", "reopening.end")
-	u.prints(0, "cluster get prod", "anyone who reached the open port")
+	u.prints(0, "cluster get prod -o wide", "anyone who reached the open port")
 }
 
 func TestAReleaseEndsNoReopening(t *testing.T) {

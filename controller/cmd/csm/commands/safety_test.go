@@ -61,7 +61,7 @@ func TestEveryWeaknessHasTheSameVerdictInEveryView(t *testing.T) {
 			u := newUserWithNode(t, w.Report)
 
 			for _, view := range []string{"status", "doctor", "cluster get prod"} {
-				u.prints(0, view, "prod "+w.Verdict) // the released exit codes stay
+				u.prints(0, view, "prod "+w.Verdict)
 			}
 			u.prints(0, "check", "csm check safety")
 			u.prints(nagiosCodes[w.Level], "check safety", w.Verdict)
@@ -81,7 +81,7 @@ func TestAnAcceptedPortIsNamedButDecidesNoVerdict(t *testing.T) {
 	u := newUserWithNode(t, safetytest.OpenJolokia)
 
 	u.prints(0, "protection accept prod --port 8778 --reason firewall --yes")
-	u.prints(0, "cluster get prod", "prod shows no serious problem in", "port 8778")
+	u.prints(0, "cluster get prod -o wide", "prod shows no serious problem in", "port 8778")
 	u.prints(0, "check safety", "no cluster shows a serious problem")
 }
 
@@ -104,7 +104,7 @@ func TestAClusterWithAnUntriedDefaultPasswordIsNotOK(t *testing.T) {
 	t.Parallel()
 	u := newUserWithNode(t, func(i *agentv1.InstanceFacts) { i.Migration.Proofs = nil })
 
-	u.prints(0, "cluster get prod", "Unknown: default password", "csm protection keep prod")
+	u.prints(0, "cluster get prod -o wide", "Unknown: default password", "csm protection keep prod")
 	u.prints(3, "check safety", "too much is unknown")
 	if got := u.summaryOf("prod").Status; got != "unknown" {
 		t.Errorf("got the status %s, want unknown", got)

@@ -97,7 +97,8 @@ func TestAListCanLeaveOutTheControllersLogins(t *testing.T) {
 		Authority: "tenants/default/authorities/internal", Identity: "spiffe://x.csm/database/default/shop", Subject: "csm-db.shop"})
 	u.must(err)
 
-	u.prints(0, "certificate list", "csm-db.shop")
+	u.omits("certificate list", "csm-db.shop")
+	u.prints(0, "certificate list -o wide", "csm-db.shop")
 	u.prints(0, "certificate list --filter internal=false", "orders.example")
 	u.omits("certificate list --filter internal=false", "csm-db.shop")
 }

@@ -42,14 +42,14 @@ func TestOnlyATrialHasNoQuietPeriod(t *testing.T) {
 func TestPlaintextDoesNotDegradeATrial(t *testing.T) {
 	t.Parallel()
 	production, _ := newStockNode(t, false)
-	production.prints(10, "status", "degraded", "CQL is not encrypted")
+	production.prints(10, "status -o wide", "degraded", "CQL is not encrypted")
 
 	trial, agent := newStockNode(t, true)
-	trial.prints(0, "status", "healthy", "CQL is not encrypted")
+	trial.prints(0, "status -o wide", "healthy", "CQL is not encrypted")
 
 	agent.Instance.Findings[0].Code = "store-disk-full"
 	agent.Report()
-	trial.prints(10, "status", "degraded")
+	trial.prints(10, "status -o wide", "degraded")
 }
 
 func TestTheShellLogsInWithASavedPassword(t *testing.T) {

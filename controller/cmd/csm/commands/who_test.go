@@ -52,7 +52,7 @@ func TestANewSuperuserIsAnErrorUntilItIsAccepted(t *testing.T) {
 
 	ring.addRole("dba2", &cassandraRole{login: true, superuser: true, passwordHash: "hash"})
 	u.prints(0, "db check", `can read and change everything: "dba2"`)
-	u.awaits("cluster get prod", "dba2")
+	u.awaits("cluster get prod -o wide", "dba2")
 
 	if out := u.run("db", "accept", "dba2").out; strings.Contains(out, "dba2") {
 		t.Errorf("got %s, want no word of dba2", out)

@@ -23,7 +23,7 @@ func Doctor(a *cli.App) *cobra.Command {
 			"It changes nothing, and lists what it could not check. If the certificate of a running node is about to\n" +
 			"expire, the first line says: do NOT restart that node. It exits with 10 if it finds a warning or worse.\n" +
 			"The verdict on a cluster's safety leaves the exit code alone; `csm check safety` fails on it.\n" +
-			"On a terminal, a cause that many nodes share is one paragraph; -o wide lists each node.\n" +
+			"A cause that many nodes share is one paragraph; -o wide lists each node.\n" +
 			"Last, it lists what production still lacks, such as a channel. That changes no exit code.\n" +
 			"If no controller answers, run `csm-agent doctor` on a node.",
 		Example: "  csm doctor\n  csm doctor -c prod-eu\n  csm doctor -o json | jq '.[] | select(.severity==\"critical\")'"}
@@ -80,7 +80,7 @@ func printFindings(s *cli.Session, findings []doctor.Finding) error {
 			Resource: f.Resource, Subject: f.Subject, Message: f.Message, Headline: f.Headline, Next: f.Next, Runbook: f.Runbook})
 	}
 
-	if !ui.Terminal(s.Out) || s.Format() != "table" {
+	if s.Format() != "table" {
 		_, err := fmt.Fprint(s.Out, cli.FindingsText(shown))
 		return err
 	}

@@ -29,7 +29,7 @@ func Status(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "status", Short: "Show the state of the clusters and the controllers", Args: cobra.NoArgs,
 		Long: "Shows the verdict on each cluster of the tenant, or on the one that you name. `csm doctor` lists what to do.\n" +
 			"Then it shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each\n" +
-			"controller. On a terminal, the controllers get one line while all of them work; -o wide shows the rest.\n" +
+			"controller. The controllers get one line while all of them work; -o wide shows the rest.\n" +
 			"Exit code 0 when the system is healthy, 10 when there are problems. With --verify every\n" +
 			"controller computes a checksum of its state, and csm compares them.",
 		Example: "  csm status\n  csm status --verify\n  csm status -o json | jq .problems"}
@@ -71,13 +71,13 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 		return err
 	}
 
-	state, isForPeople := systemStateText(st), ui.Terminal(s.Out) && s.Format() == "table"
-	if isForPeople {
+	state, isBrief := systemStateText(st), s.Format() == "table"
+	if isBrief {
 		st = withoutJudged(st, judged)
 	}
 
 	var p ui.Pairs
-	if isForPeople && isControlPlaneSound(st) {
+	if isBrief && isControlPlaneSound(st) {
 		p.Add("controllers", "%s", describeControllers(st))
 		addProblems(s, &p, st, warnings)
 		return s.Print(ui.View{Pairs: p})

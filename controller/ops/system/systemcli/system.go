@@ -67,8 +67,8 @@ func systemToken(a *cli.App) *cobra.Command {
 		if body.Controller != "" {
 			flags = []string{"--name", body.Controller}
 		}
-		st, _, _ := cli.Get(s, op.GetSystem())      // the caller may not read it
-		if hasNoRegions(st) && ui.Terminal(s.Out) { // a script's host has its region in controller.yaml
+		st, _, _ := cli.Get(s, op.GetSystem()) // the caller may not read it
+		if hasNoRegions(st) {
 			flags = append(flags, "--region", cli.DefaultRegion)
 		}
 		join := cli.ControllerJoin("csm-controller", joinPeers(st), t.CAPin, t.Token, flags...)

@@ -12,7 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -54,7 +53,7 @@ func certificateList(a *cli.App) *cobra.Command {
 	var limit int
 	c := &cobra.Command{Use: "list", Short: "List certificates", Args: cobra.NoArgs,
 		Long: "Lists issued certificates, newest first. With --found it lists certificates that agents found in files and keystores on their nodes, and those that were imported, from any CA.\n" +
-			"On a terminal it leaves out the certificates of CSM's own probes and logins, unless you add -o wide or a filter.\n" +
+			"The table leaves out the certificates of CSM's own probes and logins, unless you add -o wide or a filter.\n" +
 			"Filters: internal=false, state=active, cluster=prod-eu, node=prod-eu/n7, issuer=…, template=node, serial=…, notAfter<30d, dns:part; with --found: known=false, import=….",
 		Example: "  csm certificate list -c prod-eu\n  csm certificate list --filter 'notAfter<30d AND state=active' --order-by notAfter\n  csm certificate list --found --filter known=false"}
 	c.Flags().BoolVar(&found, "found", false, "certificates that agents found on their nodes")
@@ -77,11 +76,8 @@ func certificateList(a *cli.App) *cobra.Command {
 			r = op.ListSystemCertificates()
 		}
 
-		if ui.Terminal(s.Out) && s.Format() == "table" && !system && !s.Cmd.Flags().Changed("filter") {
-			err := listCertificates(s, r.With(op.Filter(strings.TrimSuffix("internal=false AND "+filter, " AND ")), op.OrderBy(order)), limit)
-			if !fault.Is(err, fault.Invalid) { // an older controller refuses this filter
-				return err
-			}
+		if s.Format() == "table" && !system && !s.Cmd.Flags().Changed("filter") {
+			filter = strings.TrimSuffix("internal=false AND "+filter, " AND ")
 		}
 		return listCertificates(s, r.With(op.Filter(filter), op.OrderBy(order)), limit)
 	})
