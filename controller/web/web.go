@@ -116,11 +116,6 @@ var manual = sync.OnceValue(func() *file {
 		return nil
 	})
 
-	for former, present := range docs.Moved() {
-		toRoot := strings.Repeat("../", strings.Count(former, "/"))
-		pages[strings.TrimSuffix(former, ".md")] = fmt.Sprintf("# Moved\n\n[Continue here](%s%s).\n", toRoot, present)
-	}
-
 	content, _ := json.Marshal(pages)
 	return newFile("pages.json", content)
 })

@@ -93,18 +93,6 @@ func TestTheManualIsServedAndRevalidated(t *testing.T) {
 	}
 }
 
-func TestAMovedPageLinksToItsPresentPlace(t *testing.T) {
-	var pages map[string]string
-	if err := json.Unmarshal(get("/assets/manual/pages.json").Body.Bytes(), &pages); err != nil {
-		t.Fatal(err)
-	}
-
-	const want = "(../guides/notifications.md#channels)"
-	if got := pages["guides/channels"]; !strings.Contains(got, want) {
-		t.Errorf("got %q, want a link %s", got, want)
-	}
-}
-
 func TestEachPictureOfTheManualIsServed(t *testing.T) {
 	pictures := regexp.MustCompile(`\]\([./]*(images/[^)]+)\)`).FindAllStringSubmatch(get("/assets/manual/pages.json").Body.String(), -1)
 	if len(pictures) == 0 {

@@ -97,32 +97,8 @@ func TestEachLinkOfTheManualLeadsSomewhere(t *testing.T) {
 				address = name + link[1]
 			}
 			if !leadsSomewhere(address) {
-				t.Errorf("docs/%s links to %s, which does not exist; see docs/moved.go", name, link[1])
+				t.Errorf("docs/%s links to %s, which does not exist", name, link[1])
 			}
-		}
-	}
-}
-
-func TestAddressesThatReleasesPrintLeadSomewhere(t *testing.T) {
-	moved := docs.Moved()
-	for _, address := range strings.Fields(`agent applications authenticators authorities ceremony channels company-ca compliance
-		database-activity doors#key-exchange doors#load-sstables doors#upgrade-the-cassandra-package forecasts guardrails keys
-		kubernetes-reference kubernetes#close-the-management-api kubernetes#prepare-the-namespace kubernetes#secure-a-running-ring
-		migration#prepare-the-nodes push revocation roots rotation s3 secure#small-data-centres service-levels
-		signers#adopt-a-cluster signers#change-the-root templates`) {
-		page, anchor, _ := strings.Cut(address, "#")
-		name := "guides/" + page + ".md"
-		if !leadsSomewhere(name+"#"+anchor) && moved[name] == "" {
-			t.Errorf("guides/%s is gone: keep it, or add it to docs/moved.go", address)
-		}
-	}
-
-	for former, present := range moved {
-		if !leadsSomewhere(present) {
-			t.Errorf("docs/moved.go leads from %s to %s, which does not exist", former, present)
-		}
-		if leadsSomewhere(former) {
-			t.Errorf("docs/%s exists, but docs/moved.go lists it", former)
 		}
 	}
 }

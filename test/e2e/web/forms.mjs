@@ -168,7 +168,7 @@ forms(
   ['Delete'],
 )
 forms('certificates', ['Add to revocation list', { Issuer: 'old/root', Serial: '0x5f3a9c' }])
-forms('inventory', ['Import', { Name: 'partner', Certificates: read('corp.pem') }])
+forms('certificates?scope=inventory', ['Import', { Name: 'partner', Certificates: read('corp.pem') }])
 forms(
   'scans',
   ['Allow a range', { Range: '127.0.0.1/32' }],

@@ -166,17 +166,16 @@ scenario('the overview starts with the clusters', async () => {
   assert.equal(await page.getByRole('heading', { level: 2 }).first().textContent(), 'Clusters')
 })
 
-scenario('the addresses of the inventory and the calendar open the list of certificates, with their filters', async () => {
+scenario('the address of the list of certificates opens the inventory and the calendar, with their filters', async () => {
   const { notAfter } = await issue('in-the-calendar', { dns: ['calendar.example.com'] })
   const listed = page.getByRole('link', { name: 'in-the-calendar' })
-  await page.goto(`/${tenant}/inventory?q=in-the-calendar`)
-  await page.waitForURL(`/${tenant}/certificates?q=in-the-calendar&scope=inventory`)
+  await page.goto(`/${tenant}/certificates?q=in-the-calendar&scope=inventory`)
   await page.getByRole('columnheader', { name: 'Used at' }).waitFor()
   await page.getByText('Issued by CSM').click()
   await page.getByRole('columnheader', { name: 'Issuer' }).waitFor()
   await listed.waitFor()
 
-  await page.goto(`/${tenant}/expiryCalendar?month=${notAfter.slice(0, 7)}&day=${notAfter.slice(0, 10)}`)
+  await page.goto(`/${tenant}/certificates?scope=inventory&calendar=shown&month=${notAfter.slice(0, 7)}&day=${notAfter.slice(0, 10)}`)
   await see(page, `Expiring on ${Number(notAfter.slice(8, 10))} `)
   await listed.waitFor()
   await button(page, 'Previous month').click()

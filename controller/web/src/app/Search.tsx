@@ -55,7 +55,7 @@ function Results({ onChoose }: { onChoose: () => void }) {
       const next = (active + step + results.length) % results.length
       setPosition(next)
       document.getElementById(`${id}-${next}`)?.scrollIntoView({ block: 'nearest' })
-    } else if (event.key === 'Enter' && chosen && !(busy && chosen.search)) {
+    } else if (event.key === 'Enter' && chosen && !(busy && chosen.kind === 'Search')) {
       event.preventDefault()
       onChoose()
       void navigate({ to: chosen.to, search: chosen.search })

@@ -1,11 +1,4 @@
-import {
-  createRootRoute,
-  createRoute,
-  createRouter,
-  lazyRouteComponent,
-  redirect,
-  useMatch,
-} from '@tanstack/react-router'
+import { createRootRoute, createRoute, createRouter, lazyRouteComponent, useMatch } from '@tanstack/react-router'
 import { features } from '@/features'
 import { Skeletons } from '@/ui/Loaded'
 import { Frame } from './Frame'
@@ -34,22 +27,10 @@ function screenRoute([path, load]: [string, Feature['screens'][string]]) {
   return createRoute({ getParentRoute: () => root, path, component: NamedScreen })
 }
 
-const redirects = features
-  .flatMap((feature) => Object.entries(feature.redirects ?? {}))
-  .map(([path, { to, filters }]) =>
-    createRoute({
-      getParentRoute: () => root,
-      path,
-      beforeLoad: ({ params, search }) => {
-        throw redirect({ to, params, search: { ...search, ...filters }, replace: true })
-      },
-    }),
-  )
-
 const screens = features.flatMap((feature) => Object.entries(feature.screens)).map(screenRoute)
 
 export const router = createRouter({
-  routeTree: root.addChildren([...screens, ...redirects]),
+  routeTree: root.addChildren(screens),
   defaultPreload: 'intent',
   defaultPendingComponent: Skeletons,
   defaultPendingMinMs: 0,

@@ -6,13 +6,14 @@ import { useTenants } from '@/session/tenants'
 import { label, matches } from '@/text/format'
 import { shortName } from '@/text/names'
 import { useEntries } from './entries'
+import type { Filters } from './location'
 
 export interface Result {
   kind: string
   title: string
   detail?: string
   to: string
-  search?: { q: string }
+  search?: Filters
 }
 
 const perKind = 5
@@ -55,9 +56,13 @@ export function useSearchResults(text: string) {
         (a, b) => Number(matches(b.title, text)) - Number(matches(a.title, text)) || a.title.length - b.title.length,
       )
       .slice(0, perKind)
+  const view = (title: string, search: Filters): Result => ({
+    ...result('Page', `${tenant}/certificates`, ['Certificates'], title),
+    search,
+  })
   const views = [
-    result('Page', `${tenant}/inventory`, ['Certificates'], 'Inventory'),
-    result('Page', `${tenant}/expiryCalendar`, ['Certificates'], 'Expiry calendar'),
+    view('Inventory', { scope: 'inventory' }),
+    view('Expiry calendar', { scope: 'inventory', calendar: 'shown' }),
   ]
   const current = query === text && !certificates.outdated
   const search = { q: text }

@@ -3,6 +3,7 @@ import { useDocumentTitle } from '@mantine/hooks'
 import { Link } from '@tanstack/react-router'
 import { ChevronLeft } from 'lucide-react'
 import { type ReactNode, useId } from 'react'
+import type { Filters } from '@/app/location'
 import classes from './ui.module.css'
 
 interface PageProps {
@@ -10,7 +11,7 @@ interface PageProps {
   description?: ReactNode
   /** Shown beside the title. */
   status?: ReactNode
-  parent?: { label: string; name: string }
+  parent?: { label: string; name: string; filters?: Filters }
   actions?: ReactNode
   children: ReactNode
 }
@@ -22,7 +23,7 @@ export function Page({ title, description, status, parent, actions, children }: 
       <Group justify="space-between" align="end" mb={4}>
         <Stack gap={2} miw={0} maw="100%" align="start">
           {parent && (
-            <Link to={`/${parent.name}`} activeOptions={{ exact: true }}>
+            <Link to={`/${parent.name}`} search={parent.filters} activeOptions={{ exact: true }}>
               <Group gap={2} ml={-4} mih={24}>
                 <ChevronLeft size={15} />
                 {parent.label}

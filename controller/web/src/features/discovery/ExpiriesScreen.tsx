@@ -1,4 +1,5 @@
 import { Group } from '@mantine/core'
+import { Link } from '@tanstack/react-router'
 import { Hourglass } from 'lucide-react'
 import { api, useList } from '@/api'
 import { useFilters } from '@/app/location'
@@ -31,7 +32,11 @@ export default function ExpiriesScreen() {
       description={
         <>
           CAs, identities, logins, keys and exceptions in all tenants.{' '}
-          {hasCalendar && <NameLink name={`${tenant}/expiryCalendar`}>See the certificates in a calendar.</NameLink>}
+          {hasCalendar && (
+            <Link to={`/${tenant}/certificates`} search={{ scope: 'inventory', calendar: 'shown' }}>
+              See the certificates in a calendar.
+            </Link>
+          )}
         </>
       }
     >

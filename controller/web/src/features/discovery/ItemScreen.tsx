@@ -14,7 +14,7 @@ export default function ItemScreen() {
   return (
     <Page
       title={query.data ? titleOf(query.data) : 'Certificate'}
-      parent={{ label: 'Inventory', name: `${useTenant()}/inventory` }}
+      parent={{ label: 'Inventory', name: `${useTenant()}/certificates`, filters: { scope: 'inventory' } }}
     >
       <Loaded query={query}>
         {(item) => (

@@ -7,11 +7,4 @@ export const discovery: Feature = {
     '/tenants/$tenant/scans': () => import('./ScansScreen'),
     '/tenants/$tenant/scans/$scan': () => import('./ScanScreen'),
   },
-  redirects: {
-    '/tenants/$tenant/inventory': { to: '/tenants/$tenant/certificates', filters: { scope: 'inventory' } },
-    '/tenants/$tenant/expiryCalendar': {
-      to: '/tenants/$tenant/certificates',
-      filters: { scope: 'inventory', calendar: 'shown' },
-    },
-  },
 }

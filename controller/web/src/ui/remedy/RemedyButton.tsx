@@ -28,7 +28,8 @@ export function RemedyButton({
   const { label, operation, name, screen } = remedy
   if (!can(user, operation, name) || (screen === here && operation.method === 'GET')) return null
   async function follow() {
-    if (screen !== here) await navigate({ to: `/${screen}` })
+    const search = operation === api.listInventory ? { scope: 'inventory' } : undefined
+    if (screen !== here) await navigate({ to: `/${screen}`, search })
     if (operation.method !== 'GET') requestDialog(operation, name)
     // If an earlier step comes first, no dialog opens. The guide at the top names that step.
     scrollTo(0, 0)

@@ -59,7 +59,7 @@ const rules: [command: string, label: string, operation: Operation, scope: Scope
   ['job', 'Open the jobs', api.listJobs, 'tenant', 'jobs'],
   ['(inventory )?scan', 'Open the scans', api.listScans, 'tenant', 'scans'],
   ['(finding|compliance)', 'Open the findings', api.listFindings, 'tenant', 'findings'],
-  ['inventory(?! forecast)', 'Open the inventory', api.listInventory, 'tenant', 'inventory'],
+  ['inventory(?! forecast)', 'Open the inventory', api.listInventory, 'tenant', 'certificates'],
   ['(why|node)', 'Open the node', api.getNode, 'node'],
   ['(rollout|rotation|migration|cluster|node|gateway)', 'Open the cluster', api.getCluster, 'cluster'],
 ]
