@@ -26,7 +26,7 @@ func AddAgent(a *cli.App) *cobra.Command {
 		Long: "The manifest holds one CassandraDatacenter or K8ssandraCluster. The command changes nothing; apply what it prints.\n" +
 			"An agent that is already there keeps its settings, and gets the image.\n" +
 			"--new also turns on all protections at once. That would split a running ring; use `csm cluster secure --manifest` for one.",
-		Example: "  csm cluster add-agent prod-eu --manifest dc1.yaml --image registry.example/csm-agent:1.0.0 --new > prod-eu.yaml"}
+		Example: "  csm cluster add-agent prod-eu --manifest dc1.yaml --image registry.example/csm-agent:1.2.0 --new > prod-eu.yaml"}
 
 	flags := c.Flags()
 	flags.StringVar(&file, "manifest", "", "file with your CassandraDatacenter or K8ssandraCluster; - for stdin")
