@@ -85,7 +85,7 @@ function Results({ onChoose }: { onChoose: () => void }) {
       <div id={id} role="listbox" aria-label="Results" aria-busy={busy} className={classes.results}>
         {results.map(({ kind, title, detail, to, search }, i) => (
           <Link
-            key={kind + to}
+            key={kind + to + title}
             id={`${id}-${i}`}
             to={to}
             search={search}

@@ -1,6 +1,7 @@
 import { Button } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
 import { ArrowRight } from 'lucide-react'
+import { api } from '@/api'
 import { useScreenName } from '@/app/location'
 import { can } from '@/session/permissions'
 import { useUser } from '@/session/session'
