@@ -180,7 +180,7 @@ func (h *hour) controllers() {
 	}
 	h.csm("context set prod --server " + strings.Join(servers, ",") + " --ca-pin " + h.pin +
 		" --cert /root/alice.pem --key /root/alice.pem --cluster prod-eu && csm context use prod")
-	s.until("csm status", has("healthy"))
+	s.until("csm status -o wide", has("healthy"))
 	h.admit(2)
 	h.admit(3)
 	operator := h.hosts[1]

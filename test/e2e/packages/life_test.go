@@ -168,7 +168,7 @@ func upgraded(s site) {
 	if s.do("sha256sum /var/lib/csm-agent/cassandra/identity.json") != identity || s.do("sha256sum /etc/csm/agent.yaml") != conf {
 		s.t.Error("identity or configuration changed")
 	}
-	s.until("csm status", has("healthy"))
+	s.until("csm status -o wide", has("healthy"))
 	s.settle()
 }
 

@@ -21,7 +21,7 @@ dpkg-deb --fsys-tarfile /packages/csm-agent_*_$arch.deb | tar -xO ./usr/bin/csm-
 systemctl start ssh`)
 	s.system()
 	s.do("echo 'push: {allow: [127.0.0.1]}' >>/etc/csm/controller.yaml && systemctl restart csm-controller")
-	s.until("csm status", has("healthy"))
+	s.until("csm status -o wide", has("healthy"))
 
 	printed := s.do("csm node push setup --user deploy")
 	var key, rules string

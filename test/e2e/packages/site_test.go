@@ -99,7 +99,7 @@ func (s site) system() {
 	s.do("mv /var/lib/csm/alice.pem /root/ && systemctl start csm-controller")
 	s.do("csm context set prod --server https://127.0.0.1:9640 --ca-pin " + pin +
 		" --cert /root/alice.pem --key /root/alice.pem --cluster prod-eu && csm context use prod")
-	s.until("csm status", has("healthy"))
+	s.until("csm status -o wide", has("healthy"))
 	s.do("csm cluster create prod-eu --ca root --cassandra-name 'Prod EU' --region eu-west")
 }
 
