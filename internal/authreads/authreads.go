@@ -27,4 +27,3 @@ func Inherit(own, model string) string {
 	}
 	return own
 }
-
