@@ -55,7 +55,7 @@ function Results({ onChoose }: { onChoose: () => void }) {
       const next = (active + step + results.length) % results.length
       setPosition(next)
       document.getElementById(`${id}-${next}`)?.scrollIntoView({ block: 'nearest' })
-    } else if (event.key === 'Enter' && chosen && !(busy && chosen.search)) {
+    } else if (event.key === 'Enter' && chosen && !(busy && chosen.kind === 'Search')) {
       event.preventDefault()
       onChoose()
       void navigate({ to: chosen.to, search: chosen.search })
@@ -85,7 +85,7 @@ function Results({ onChoose }: { onChoose: () => void }) {
       <div id={id} role="listbox" aria-label="Results" aria-busy={busy} className={classes.results}>
         {results.map(({ kind, title, detail, to, search }, i) => (
           <Link
-            key={kind + to}
+            key={kind + to + title}
             id={`${id}-${i}`}
             to={to}
             search={search}
