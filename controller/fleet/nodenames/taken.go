@@ -35,7 +35,7 @@ func FirstTaken(ctx context.Context, q state.Querier, tenant string, names []str
 	if err != nil {
 		return "", fmt.Errorf("read the names of nodes: %w", err)
 	}
-	taken, err := readShared(ctx, q, `SELECT dns FROM shared_names WHERE cluster > ?1 AND cluster < ?1 || '~'`, prefix)
+	taken, err := state.Collect(ctx, q, state.Text, `SELECT dns FROM shared_names WHERE cluster > ?1 AND cluster < ?1 || '~'`, prefix)
 	if err != nil {
 		return "", fmt.Errorf("read the names that nodes share: %w", err)
 	}

@@ -1,11 +1,9 @@
 package ring
 
 import (
-	"context"
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -107,10 +105,6 @@ func TestARingIsCalmOnlyIfNothingCanHoldANode(t *testing.T) {
 }
 
 func TestOnlyALargeRingMovesWider(t *testing.T) {
-	width := func(size int) int {
-		return read(enrolled(t, ""), func(ctx context.Context, q state.Querier, _ string) (int, error) { return WidthOf(ctx, q, size) })
-	}
-
-	expect(t, "a small ring", width(30), RackWidth)
-	expect(t, "a large ring", width(1024), 32)
+	expect(t, "a small ring", WidthOf(30), RackWidth)
+	expect(t, "a large ring", WidthOf(1024), 32)
 }

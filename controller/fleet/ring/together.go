@@ -1,11 +1,9 @@
 package ring
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/topology"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -28,9 +26,7 @@ const (
 var NodesPerMove = 32
 
 // WidthOf returns how many nodes of a rack move at once in a ring of this size, if it can lose a rack.
-func WidthOf(_ context.Context, _ state.Querier, size int) (int, error) {
-	return max(min(size/NodesPerMove, MaxWidth), RackWidth), nil
-}
+func WidthOf(size int) int { return max(min(size/NodesPerMove, MaxWidth), RackWidth) }
 
 // WithoutLogins returns the picture without system_auth, for a caller that judges logins apart.
 func (p Picture) WithoutLogins() Picture {

@@ -33,8 +33,7 @@ func (r *Rollouts) SafeWidth(ctx context.Context, cluster string) (SafeWidth, er
 		if why := picture.WhyOneByOne(move.Placed(nodes)); why != "" {
 			return SafeWidth{Nodes: 1, Why: why}, nil
 		}
-		safe.Nodes, err = ring.WidthOf(ctx, q, len(nodes))
-		return safe, err
+		return SafeWidth{Nodes: ring.WidthOf(len(nodes))}, nil
 	})
 }
 

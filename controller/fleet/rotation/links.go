@@ -54,9 +54,7 @@ func (s *viewLoader) addStages(v *View) error {
 	if err != nil {
 		return fmt.Errorf("read the connections of %s: %w", s.r.cluster, err)
 	}
-	if v.RackWidth, err = s.rackWidth(); err != nil {
-		return fmt.Errorf("read how %s places its replicas: %w", s.r.cluster, err)
-	}
+	v.RackWidth = s.rackWidth()
 
 	s.setStages(v, links)
 	return nil
@@ -101,11 +99,11 @@ func (m Member) canFollowOrders(l ring.NodeLinks, ports int) bool {
 }
 
 // rackWidth returns how many nodes of a rack hold different data.
-func (s *viewLoader) rackWidth() (int, error) {
+func (s *viewLoader) rackWidth() int {
 	if s.picture.WhyOneByOne(move.Placed(s.standings)) != "" {
-		return 1, nil
+		return 1
 	}
-	return ring.WidthOf(s.ctx, s.q, len(s.standings))
+	return ring.WidthOf(len(s.standings))
 }
 
 // setStage counts only a request since the index at which the phase began.

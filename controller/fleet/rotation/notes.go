@@ -55,11 +55,7 @@ func (s *viewLoader) planNotes(v View) ([]string, error) {
 	}
 	out = append(out, weaker...)
 	if !v.relaxes(relaxWidth) {
-		pace, err := s.paceNote()
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, pace)
+		out = append(out, s.paceNote())
 	}
 	return out, nil
 }

@@ -91,9 +91,7 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 
 	// An emergency goes by rack whatever the keyspaces are.
 	if v.Wide = 1; s.picture.HasThreeRacks(move.Placed(s.standings)) {
-		if v.Wide, err = ring.WidthOf(s.ctx, s.q, len(s.standings)); err != nil {
-			return v, err
-		}
+		v.Wide = ring.WidthOf(len(s.standings))
 	}
 	if v.Signer, err = s.signerProblem(); err != nil {
 		return v, err

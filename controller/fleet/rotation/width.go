@@ -9,14 +9,13 @@ import (
 )
 
 // paceNote returns the plan's note on how many nodes get a leaf at once.
-func (s *viewLoader) paceNote() (string, error) {
+func (s *viewLoader) paceNote() string {
 	if why := s.picture.WhyOneByOne(move.Placed(s.standings)); why != "" {
-		return "new certificates go to one node after the other: " + why, nil
+		return "new certificates go to one node after the other: " + why
 	}
 
-	width, err := ring.WidthOf(s.ctx, s.q, len(s.standings))
 	return fmt.Sprintf("new certificates go to at most %d nodes of one rack at once, never to more than have been proved: "+
-		"a rack costs no more queries than one node", width), err
+		"a rack costs no more queries than one node", ring.WidthOf(len(s.standings)))
 }
 
 // setWidth sets the width of the waves. Nodes of a rack move together if that affects at most one replica of each range,
@@ -25,9 +24,8 @@ func (w *Wave) setWidth(a *state.Apply, nodes []move.Standing) error {
 	if w.Width > 0 || w.Undo {
 		return nil
 	}
-	width, err := ring.WidthOf(a.Context(), a.Querier(), len(nodes))
-	if w.Width = width; err != nil || w.Kind == waveTrust {
-		return err
+	if w.Width = ring.WidthOf(len(nodes)); w.Kind == waveTrust {
+		return nil
 	}
 	p, err := ring.PictureOf(a.Context(), a.Querier(), w.Cluster, a.Now)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-const flagged = 9401
+const flagged = 20401
 
 // nextRelease gives join tokens a flag.
 var nextRelease = []state.Module{{Name: "next",
@@ -59,7 +59,7 @@ func TestTheSchemaChangesWhenAnAdministratorSaysSo(t *testing.T) {
 	boxes := w.cluster("a", "b", "c")
 	a, b, c := boxes[0], boxes[1], boxes[2]
 	for _, x := range boxes {
-		if u := x.upgrade(); u.Phase != UpgradeNone || !x.store.InForce(state.Finalizing) {
+		if u := x.upgrade(); u.Phase != UpgradeNone || !x.store.InForce(state.Release13) {
 			t.Errorf("a new system waits to be finalized, says %s: %+v", x.name, u)
 		}
 	}

@@ -20,8 +20,8 @@ import (
 // and lets two owners use the same label.
 
 const (
-	colour  = 9301 // adds a column
-	relabel = 9302 // rebuilds the table
+	colour  = 20301 // adds a column
+	relabel = 20302 // rebuilds the table
 )
 
 func crates(alterations ...state.Alteration) state.Module {
@@ -353,8 +353,8 @@ func TestASnapshotOfTheOldSchemaIsRestoredIntoTheNewOneAndChangedAgain(t *testin
 func TestACommandOfALaterReleaseWaitsForItsMigration(t *testing.T) {
 	m, err := tryOpen(t, t.TempDir(), func(o *state.Options) {
 		o.Modules = append(o.Modules,
-			state.Module{Name: "lids", Migrations: []state.Migration{{Number: 9100, SQL: lidTable}}, Commands: func(r *state.Registry) {
-				state.HandleSince(r, 9100, func(a *state.Apply, c *wrapperspb.DoubleValue) (*clusterv1.Empty, error) {
+			state.Module{Name: "lids", Migrations: []state.Migration{{Number: 20100, SQL: lidTable}}, Commands: func(r *state.Registry) {
+				state.HandleSince(r, 20100, func(a *state.Apply, c *wrapperspb.DoubleValue) (*clusterv1.Empty, error) {
 					return &clusterv1.Empty{}, nil
 				})
 			}})
@@ -372,7 +372,7 @@ func TestACommandOfALaterReleaseWaitsForItsMigration(t *testing.T) {
 	if err := check(); !fault.HasReason(err, "not-upgraded") || fault.From(err).Remedy == "" {
 		t.Errorf("%v", err)
 	}
-	m.change(9100, 0, nil)
+	m.change(20100, 0, nil)
 	if err := check(); err != nil {
 		t.Error(err)
 	}

@@ -28,7 +28,7 @@ func TestARepeatIsAnsweredAndNotRunAgain(t *testing.T) {
 		again.Reply.(*wrapperspb.UInt64Value).Value != first.Index {
 		t.Fatalf("repeat answered %+v, %v; first %+v", again, err, first)
 	}
-	if n := m.count("SELECT count(*) FROM audit"); n != 1 {
+	if n := m.count("SELECT count(*) FROM audit_events"); n != 1 {
 		t.Errorf("%d audit entries for one command", n)
 	}
 	if _, err := m.do(wrapperspb.String("forbidden"), "id-2"); !fault.HasReason(err, "forbidden") {
@@ -76,7 +76,7 @@ func TestARefusedCommandLeavesNothingButItsAuditEntry(t *testing.T) {
 	if n := m.count("SELECT count(*) FROM boxes"); n != 0 {
 		t.Errorf("%d boxes of refused commands", n)
 	}
-	if n := m.count("SELECT count(*) FROM audit WHERE touched <> ''"); n != 0 {
+	if n := m.count("SELECT count(*) FROM local_changes"); n != 0 {
 		t.Errorf("%d changes of refused commands", n)
 	}
 	select {
@@ -84,10 +84,10 @@ func TestARefusedCommandLeavesNothingButItsAuditEntry(t *testing.T) {
 		t.Error("a refused command woke a watch")
 	default:
 	}
-	if n := m.count("SELECT count(*) FROM audit WHERE fault_code <> ''"); n != 2 {
+	if n := m.count("SELECT count(*) FROM audit_events WHERE local_message <> ''"); n != 2 {
 		t.Errorf("%d refusals in the audit log", n)
 	}
-	if n := m.count("SELECT count(*) FROM audit WHERE instr(fault_message, 'a plain error with a detail')"); n != 0 {
+	if n := m.count("SELECT count(*) FROM audit_events WHERE instr(local_message || body, 'a plain error with a detail')"); n != 0 {
 		t.Error("the text of an error of one version of one library is replicated")
 	}
 }

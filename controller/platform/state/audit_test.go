@@ -130,16 +130,11 @@ func TestNoEventNamesResourcesOfTwoTenants(t *testing.T) {
 }
 
 // checksumOf runs the same commands with the same IDs, and returns the checksum of the state.
-func checksumOf(t *testing.T, wording string, upgraded bool) [32]byte {
+func checksumOf(t *testing.T, wording string) [32]byte {
 	log, n := statetest.Released(t, locks(wording)), 0
 	propose := func(c proto.Message) (state.Result, error) {
 		n++
 		return log.Propose(t.Context(), state.Proposal{Command: c, Actor: "ann", ID: fmt.Sprint(n)})
-	}
-	if upgraded {
-		if _, err := propose(&clusterv1.ChangeSchema{Number: state.AuditEvents}); err != nil {
-			t.Fatal(err)
-		}
 	}
 	for range 2 { // the second time is a retry
 		if _, err := propose(wrapperspb.String("refuse")); err == nil || err.Error() != wording+"; "+wording+" again" {
@@ -157,11 +152,8 @@ func checksumOf(t *testing.T, wording string, upgraded bool) [32]byte {
 }
 
 func TestReleasesMayWordARefusalDifferently(t *testing.T) {
-	if checksumOf(t, "it is locked", true) != checksumOf(t, "another holds the lock", true) {
+	if checksumOf(t, "it is locked") != checksumOf(t, "another holds the lock") {
 		t.Error("the wording of a refusal is in the checksum")
-	}
-	if checksumOf(t, "it is locked", false) == checksumOf(t, "another holds the lock", false) {
-		t.Error("before the upgrade, the state must hold the text as earlier releases do")
 	}
 }
 
@@ -181,52 +173,6 @@ func propose(t *testing.T, log *statetest.Log, c proto.Message) state.Result {
 		t.Fatal(err)
 	}
 	return res
-}
-
-func TestRowsOfEarlierReleasesAreConvertedInSteps(t *testing.T) {
-	log := statetest.Released(t, locks("old words"))
-	revoked := propose(t, log, wrapperspb.String("ada tenants/acme/certificates/ab"))
-	propose(t, log, wrapperspb.String("refuse"))
-	for range 5 {
-		log.Clock.Advance(time.Hour)
-		propose(t, log, wrapperspb.String("beat "+lockA))
-	}
-	log.Upgrade(t)
-	dated := propose(t, log, wrapperspb.String("date "+lockB))
-	for steps := 0; ; steps++ {
-		changes, _, err := log.Store.Changes(t.Context(), "tenants/", 0, 100)
-		if err != nil || len(changes) != 7 ||
-			!slices.IsSortedFunc(changes, func(a, b state.Change) int { return int(a.Revision) - int(b.Revision) }) {
-			t.Fatalf("after %d steps the feed is %v, %v", steps, changes, err)
-		}
-		if err := log.Store.View(t.Context(), func(ctx context.Context, q state.Querier) error {
-			for _, r := range []state.Result{revoked, dated} {
-				if at, err := state.AppliedAt(ctx, q, r.Index); err != nil || !at.Equal(r.Time) {
-					t.Errorf("after %d steps revision %d is dated %v, %v", steps, r.Index, at, err)
-				}
-			}
-			if at, err := state.RevisionAt(ctx, q, revoked.Time.Add(time.Minute)); err != nil || at < revoked.Index || at >= dated.Index {
-				t.Errorf("after %d steps the log splits at %d, %v", steps, at, err)
-			}
-			return nil
-		}); err != nil {
-			t.Fatal(err)
-		}
-		if !bounds(t, log).Converting {
-			break
-		}
-		propose(t, log, &clusterv1.ConvertAuditRows{Rows: 3})
-	}
-	all := log.Events(t)
-	for i, e := range all {
-		if e.Seq != uint64(i) || e.Revision != uint64(i+1) {
-			t.Fatalf("position %d holds event %d of revision %d", i, e.Seq, e.Revision)
-		}
-	}
-	if all[1].Message != "old words" || all[1].Result != events.Refused || all[0].Tenant != "acme" ||
-		len(all[0].Details["commandSha256"]) != 64 {
-		t.Errorf("%+v", all[:2])
-	}
 }
 
 // recordMany records events by several actors on several resources, a second apart in groups.

@@ -106,7 +106,7 @@ func TestAChecksumSeesEveryDifferenceButLocalOnes(t *testing.T) {
 		"INSERT INTO weights (kilo, gram) VALUES (1.0, 1)":                                    true,
 		"DELETE FROM boxes":                                                                   true,
 		"DELETE FROM outcomes":                                                                true,
-		"UPDATE audit SET actor = 'someone else'":                                             true,
+		"UPDATE audit_events SET time = 1":                                                    true,
 		"ALTER TABLE boxes RENAME COLUMN content TO substance":                                true,
 		"CREATE TABLE more (id INTEGER PRIMARY KEY) STRICT":                                   false,
 		"CREATE TABLE more (id INTEGER PRIMARY KEY) STRICT; INSERT INTO more (id) VALUES (1)": true,

@@ -98,7 +98,6 @@ func TestPruningWaitsForTheConfirmationOfAGap(t *testing.T) {
 
 func TestTheClockOfAnUpgradeInProgressNeverGoesBack(t *testing.T) {
 	log := statetest.Released(t, tokens)
-	log.UpgradeTo(t, state.Release12)
 	e := &clusterv1.Envelope{}
 	log.Store.Stamp(e, statetest.Start.Add(-year))
 

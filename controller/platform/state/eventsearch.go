@@ -123,11 +123,6 @@ func SearchEvents(ctx context.Context, q Querier, b EventBounds, f events.Filter
 	return s.found, next, nil
 }
 
-// FirstAtRevision returns the position of the first event at or after a revision, or Next if there is none.
-func (b EventBounds) FirstAtRevision(ctx context.Context, q Querier, revision uint64) (uint64, error) {
-	return b.firstWith(ctx, q, "revision", int64(revision))
-}
-
 // FirstAtTime returns the position up to which the events happened before a time. An event that a wrong clock dated later counts too,
 // once an event since the last step of the clock is old enough.
 func (b EventBounds) FirstAtTime(ctx context.Context, q Querier, at time.Time) (uint64, error) {

@@ -3,7 +3,6 @@ package state_test
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,19 +15,7 @@ import (
 
 func TestWhatIsFinalizedIsWhatWasNamed(t *testing.T) {
 	m := newYard(t)
-	if slices.Contains(m.pending(), state.Finalizing) {
-		t.Error("the record of the word waits for a word")
-	}
 	word := &clusterv1.FinalizeUpgrade{Numbers: []uint32{relabel}}
-	e, err := state.NewEnvelope(proposal(word, "early"), time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := m.Check(e); !fault.HasReason(err, "not-upgraded") ||
-		!strings.Contains(fault.From(err).Remedy, "csm system finalize-upgrade") {
-		t.Errorf("recorded before there is a record: %v", err)
-	}
-	m.change(state.Finalizing, 0, nil)
 	for range 2 {
 		m.mustDo(word)
 	}

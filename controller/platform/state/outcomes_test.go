@@ -100,7 +100,7 @@ func TestAWriterThatIsRefusedTakesNothingOfItsBatchWithIt(t *testing.T) {
 	if n := m.count("SELECT count(*) FROM boxes WHERE name = 'forbidden'"); n != 0 {
 		t.Error("a refused command left its box")
 	}
-	if n := m.count("SELECT count(*) FROM audit"); n != 3 {
+	if n := m.count("SELECT count(*) FROM audit_events"); n != 3 {
 		t.Errorf("%d audit entries of three commands", n)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -38,19 +37,5 @@ func TestAPreconditionHoldsWhereverABatchEnds(t *testing.T) {
 		if n := m.count("SELECT count(*) FROM boxes"); n != 4 {
 			t.Errorf("batches of %d: %d boxes", size, n)
 		}
-	}
-}
-
-func TestAPreconditionIsIgnoredUntilTheUpgradeIsFinalized(t *testing.T) {
-	m := open(t, t.TempDir())
-	for _, n := range m.pending() {
-		if n != state.Preconditions {
-			m.change(uint32(n), 0, nil)
-		}
-	}
-	read := m.Applied()
-	m.mustDo(wrapperspb.String("a"))
-	if _, err := decide(m.Apply(m.putIf("b", "a", read))); err != nil {
-		t.Errorf("an earlier release applies this command: %v", err)
 	}
 }

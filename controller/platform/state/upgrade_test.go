@@ -11,7 +11,7 @@ import (
 )
 
 func lids(sql string) state.Module {
-	return state.Module{Name: "lids", Migrations: []state.Migration{{Number: 9100, SQL: sql}}}
+	return state.Module{Name: "lids", Migrations: []state.Migration{{Number: 20100, SQL: sql}}}
 }
 
 const lidTable = `CREATE TABLE lids (name TEXT PRIMARY KEY) STRICT; -- of boxes; nothing else

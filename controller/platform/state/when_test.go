@@ -12,7 +12,10 @@ import (
 
 func TestARevisionIsFoundByItsTimeAndTheOtherWay(t *testing.T) {
 	log := statetest.Released(t, state.Module{Name: "m", Commands: func(r *state.Registry) {
-		state.Handle(r, func(*state.Apply, *clusterv1.SetGrace) (*clusterv1.Empty, error) { return &clusterv1.Empty{}, nil })
+		state.Handle(r, func(a *state.Apply, _ *clusterv1.SetGrace) (*clusterv1.Empty, error) {
+			a.KeepTime()
+			return &clusterv1.Empty{}, nil
+		})
 	}})
 	at := func(d time.Duration) time.Time { return statetest.Start.Add(d) }
 	for n := range 40 { // two commands each hour

@@ -74,7 +74,7 @@ func (t *ExpiryTracker) latestOfEachLineage(ctx context.Context, w window) (map[
 		rows, err := state.Select(ctx, t.Store, func(row state.Scanner) (r issuedRow, err error) {
 			return r, row.Scan(&r.seq, &r.notBefore, &r.notAfter, &r.tenant, &r.sha256, &r.eligible)
 		}, `SELECT seq, not_before, not_after, tenant, sha256, state = 'active' AND node = '' AND identity = '' AND tenant <> ''
-			AND sha256 NOT IN (SELECT sha256 FROM issuers) AND NOT `+holder.HeldSQL(t.Store)+`
+			AND sha256 NOT IN (SELECT sha256 FROM issuers) AND NOT `+holder.Held+`
 			FROM certificates WHERE (not_after, seq) > (?, ?) ORDER BY not_after, seq LIMIT ?`,
 			after.notAfter, after.seq, scanPage)
 		if err != nil {
