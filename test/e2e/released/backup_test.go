@@ -19,6 +19,14 @@ func TestABackupOfTheReleaseIsRestored(t *testing.T) {
 
 // restore wipes the first controller, and starts it from the fixture's backup.
 func (e *deployment) restore() *controllers.Controller {
+	e.t.Helper()
+	c := e.restoreFolder()
+	e.startAlone(c)
+	return c
+}
+
+// restoreFolder is like restore, but starts nothing.
+func (e *deployment) restoreFolder() *controllers.Controller {
 	t := e.t
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(e.Dir, "backups", "*"))
@@ -32,10 +40,14 @@ func (e *deployment) restore() *controllers.Controller {
 	if out, err := first.Command(t.Context(), "snapshot", "restore", files[0], "--recovery-share", e.Recovery()); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	e.must(first.Start())
-	e.login()
-	e.must(e.Wait(t.Context(), 1))
 	return first
+}
+
+func (e *deployment) startAlone(c *controllers.Controller) {
+	e.t.Helper()
+	e.must(c.Start())
+	e.login()
+	e.must(e.Wait(e.t.Context(), 1))
 }
 
 func restoreBackup(t *testing.T, release released.Release) {

@@ -50,7 +50,7 @@ func (e *deployment) keepsHalfDoneRun(state string) {
 	e.prints("ca orders corp -o json", "nodes/n1", "nodes/n2")
 }
 
-// beforeAndAfterFinalizing runs a test on the half-done run.
+// beforeAndAfterFinalizing runs a test on the converted half-done run, with and without today's gate.
 func beforeAndAfterFinalizing(t *testing.T, test func(*testing.T, *storedRing)) {
 	t.Parallel()
 

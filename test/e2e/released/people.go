@@ -87,7 +87,7 @@ func (s *System) postAs(ctx context.Context, token, path string, body map[string
 	}
 
 	client := *s.API.Client
-	client.Timeout = 2 * time.Minute // up to 1.1.0, the first login generates an RSA-4096 key
+	client.Timeout = 2 * time.Minute // the programs that make a fixture may generate an RSA-4096 key at the first login
 
 	response, err := client.Do(q)
 	if err != nil {

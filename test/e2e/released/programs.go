@@ -25,8 +25,8 @@ const (
 	Third   Release = "18a3b2831fa4f9a0f3f9290b44d3a5e134c2d9fe"
 	Fourth  Release = "4038dbab054626ee09be9b105fdb7f2f98615279"
 	Fifth   Release = "0548a253ab9459103ccf44b6a30b4f3258fa3075"
-	Sixth   Release = "4859acb8e8a6e93da28e6129aed996495f3dd111" // 1.0.0
-	Seventh Release = "9231b420525471de73ecd6c286b7cde4f8e663dc" // 1.1.0
+	Sixth   Release = "4859acb8e8a6e93da28e6129aed996495f3dd111"
+	Seventh Release = "9231b420525471de73ecd6c286b7cde4f8e663dc"
 	Eighth  Release = "3e461f3725862119f3537aec2c2e34721b53ccce" // 1.2.0
 
 	// Latest is the only release whose programs and scripts must work beside today's.

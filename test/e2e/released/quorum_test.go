@@ -34,7 +34,7 @@ func TestControllersAreReplacedOneByOne(t *testing.T) {
 	before, after := old(t), today(t)
 	m := &mixed{deployment: unpack(t, released.Latest.Whole(), before), of: map[string]string{}}
 	m.start()
-	m.changed(m.leader()) // the release first upgrades the earlier fixture
+	m.changed(m.leader()) // a rolling upgrade starts from a finalized state
 	m.issuers()
 	for _, c := range m.Controllers {
 		m.of[c.Name] = before

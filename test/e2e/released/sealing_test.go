@@ -91,32 +91,31 @@ func (e *deployment) logged(c *controllers.Controller, text string) bool {
 	return bytes.Contains(log, []byte(text))
 }
 
-func TestFinalizingSealsAndErasesTheCredentialsOfTheRelease(t *testing.T) {
+func TestTheConversionSealsAndErasesTheCredentialsOfTheRelease(t *testing.T) {
 	t.Parallel()
 	e := unpack(t, released.Third, today(t))
-	small, large, late := e.Controllers[0], e.Controllers[1], e.Controllers[2]
-	e.enlarge(small, 12)
-	e.enlarge(large, 20)
-	e.start()
-	e.admitsPeople()
+	e.enlarge(e.furthest(), 20) // every controller gets this state, which is too large to be rewritten while it runs
 	for _, c := range e.Controllers {
 		found, err := unsealedFiles(c)
 		e.must(err)
 		for _, place := range []string{"audit/", "raft/", "state/"} {
 			if !slices.ContainsFunc(found, func(file string) bool { return strings.HasPrefix(file, place) }) {
-				t.Fatalf("%s before finalizing: got %v, want a file in %s", c.Name, found, place)
+				t.Fatalf("%s before the conversion: got %v, want a file in %s", c.Name, found, place)
 			}
 		}
 	}
 
-	e.changed(small)
-	late.Kill()
+	e.start()
+	e.admitsPeople()
 	e.advises("it rewrites its state before it votes again")
-	e.must(late.Start())
-	e.must(e.Ready(t.Context()))
-	e.must(large.Stop(t.Context()))
-	e.must(large.Start())
-	e.must(e.Ready(t.Context()))
+	e.consistent()
+
+	e.Controllers[0].Kill()
+	for _, c := range e.Controllers {
+		e.must(c.Stop(t.Context()))
+		e.must(c.Start())
+		e.must(e.Ready(t.Context()))
+	}
 	e.erases(e.Controllers...)
 	e.consistent()
 
@@ -135,12 +134,12 @@ func TestFinalizingSealsAndErasesTheCredentialsOfTheRelease(t *testing.T) {
 func TestARestoredBackupOfTheReleaseIsSealedToo(t *testing.T) {
 	t.Parallel()
 	e := unpack(t, released.Third, today(t))
-	c := e.restore()
+	c := e.restoreFolder()
 	if found, err := unsealedFiles(c); !strings.Contains(strings.Join(found, " "), "snapshots/") {
 		t.Fatalf("after the restore: got %v and %v, want a snapshot", found, err)
 	}
 
-	e.changed(c)
+	e.startAlone(c)
 	aside, err := filepath.Glob(filepath.Join(c.Data(), "aside-*"))
 	e.must(err)
 	e.advises("delete " + filepath.Base(aside[0]))

@@ -70,8 +70,6 @@ func (e *deployment) goesOnSecured() {
 
 func (e *deployment) inheritsProtections() {
 	e.t.Helper()
-	e.must(e.API.Do(e.t.Context(), http.MethodPost, "/v1/system:finalizeUpgrade", map[string]string{"reason": "test"}, nil))
-
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
 		out, err := e.Run(e.t.Context(), "protection", "list", "shop", "-o", "json")
 		if err == nil && strings.Count(out, `"required": true`) != 9 {

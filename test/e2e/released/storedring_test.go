@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
@@ -80,6 +81,7 @@ func openStoredRing(t *testing.T, release released.Release) *storedRing {
 	}
 
 	stored := statetest.Folder{Dir: filepath.Join(data, "state"), ClusterID: in.SystemID, NodeID: in.NodeID}
+	r.must("convert the state", conversion.Raise(t.Context(), stored.Dir, server.Modules()))
 	r.log = stored.Open(t, made.ModTime(), server.Modules()...)
 	store, clock := r.log.Store, r.log.Clock
 	sealed := keyring.New(store, r.log, nil, in.Name)

@@ -55,7 +55,7 @@ func (m *maker) expire() error {
 	return m.Ready(m.ctx)
 }
 
-// features stores the kinds of data that came with the third release.
+// features stores the kinds of data that came with the fixture of 18a3b28.
 func (m *maker) features() error {
 	if !m.release.Since(released.Third) {
 		return nil

@@ -1,4 +1,4 @@
-# Stores one of each kind of data that came with the third release. It runs in the fixture's folder, with csm in PATH.
+# Stores one of each kind of data that came with the fixture of 18a3b28. It runs in the fixture's folder, with csm in PATH.
 set -euxo pipefail
 
 # planned confirms a change that needs the hash of its plan.

@@ -20,7 +20,7 @@ var history = []string{
 	"/v1/tenants/default/trustDomains/prod/rotations",
 }
 
-// featureHistory is the same for what came with the third release.
+// featureHistory is the same for what came with the fixture of 18a3b28.
 var featureHistory = []string{
 	"/v1/system/users",
 	"/v1/system/users/ada/apiKeys",

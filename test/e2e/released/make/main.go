@@ -2,6 +2,8 @@
 
 // Command make makes the fixture of a release with its programs: go run ./test/e2e/released/make -release NAME, from the root of the
 // repository. The programs of a whole system live 400 days ago; README.md says why.
+//
+// With -interruptions it makes the fixtures of released.Interruptions instead, and with -tables the records of all fixtures.
 package main
 
 import (
@@ -24,6 +26,8 @@ func main() {
 	out := flag.String("out", "test/e2e/released/testdata", "folder of the fixtures")
 	age := flag.Duration("age", 400*24*time.Hour, "how long ago the programs live")
 	name := flag.String("release", released.Latest.Name(), "the release, by its short commit")
+	interruptions := flag.Bool("interruptions", false, "make the fixtures of an interrupted upgrade instead")
+	tables := flag.Bool("tables", false, "record the tables that the latest release reaches by finalizing each fixture instead")
 	flag.Parse()
 	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Name() == *name })
 	if i < 0 {
@@ -32,13 +36,25 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := run(ctx, released.All[i], *out, *age); err != nil {
+
+	task := func(ctx context.Context, out, work string) error {
+		return makeRelease(ctx, released.All[i], out, work, *age)
+	}
+	switch {
+	case *interruptions:
+		task = makeInterruptions
+	case *tables:
+		task = recordTables
+	}
+
+	if err := run(ctx, *out, task); err != nil {
 		fmt.Fprintln(os.Stderr, "make:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, release released.Release, out string, age time.Duration) (err error) {
+// run gives a task the folder of the fixtures and a temporary one.
+func run(ctx context.Context, out string, task func(ctx context.Context, out, work string) error) (err error) {
 	out, err = filepath.Abs(out)
 	if err != nil {
 		return err
@@ -49,6 +65,10 @@ func run(ctx context.Context, release released.Release, out string, age time.Dur
 	}
 	defer os.RemoveAll(work)
 
+	return task(ctx, out, work)
+}
+
+func makeRelease(ctx context.Context, release released.Release, out, work string, age time.Duration) (err error) {
 	system := filepath.Join(work, "system")
 	if err := os.Mkdir(system, 0o700); err != nil {
 		return err

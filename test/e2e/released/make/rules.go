@@ -31,7 +31,7 @@ rules:
     message: DNS names must end in .example
 `
 
-// rulesAndCeremony adds the formats that came with the second release.
+// rulesAndCeremony adds the formats that came with the fixture of 0e8e2e3.
 func (m *maker) rulesAndCeremony() error {
 	if m.release == released.First {
 		return nil
