@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/medusa"
+	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -41,12 +42,15 @@ func (n *Node) keptFiles() []*agentv1.KeptFile {
 	files.add("store", stores...)
 	files.add("jmx-logins", in.JMXLoginFile())
 	files.add("medusa", string(medusa.FolderIn(in.StoreFolders()[0])))
-	files.add("note", append(notesIn(folders), site.Notes)...)
-	files.add("agent", append(dropIns, systemdFolder+"/csm-agent.service.d", n.o.Watched, site.Hook, n.o.Config.Folder(in))...)
+	files.add("note", site.Notes)
+	files.add("agent", append(dropIns, systemdFolder+"/csm-agent.service.d", n.o.Watched, n.o.Config.Folder(in))...)
+	if restart.HookProgram(site.Hook) != "" { // any other hook is the operator's own
+		files.add("agent", site.Hook)
+	}
 	if !n.inPod() {
 		files.add("agent", n.o.Config.JoinFor(in).File)
 	}
-	return files[:min(len(files), maxKeptFiles)]
+	return files.withNotes(folders)
 }
 
 type fileList []*agentv1.KeptFile
@@ -59,6 +63,21 @@ func (l *fileList) add(purpose string, paths ...string) {
 			*l = append(*l, &agentv1.KeptFile{Path: path, Purpose: purpose})
 		}
 	}
+}
+
+// withNotes adds the notes in the folders. If the protocol cannot carry them all, it adds a pattern for each folder.
+func (l fileList) withNotes(folders []string) fileList {
+	all := slices.Clone(l)
+	if all.add("note", notesIn(folders)...); len(all) <= maxKeptFiles {
+		return all
+	}
+
+	for _, folder := range slices.Compact(slices.Sorted(slices.Values(folders))) {
+		if len(notesIn([]string{folder})) > 0 {
+			l = append(l, &agentv1.KeptFile{Path: filepath.Join(folder, "*.csm-*"), Purpose: "note"})
+		}
+	}
+	return l
 }
 
 // notesIn returns the copies, locks and notes that the agent and its helper keep beside other files.

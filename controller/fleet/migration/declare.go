@@ -28,7 +28,7 @@ func (r *run) declare(a *state.Apply, f facts, before milestones) error {
 		return protection.Lower(a, r.Spec.Cluster, r.undone())
 	}
 
-	names := f.cluster.InForce(r.promised())
+	names := f.cluster.Available(r.promised())
 	if r.Back {
 		names = nil
 	} else if !now.finished { // the role cassandra is retired last, which may be days later

@@ -115,7 +115,7 @@ func (d *draft) planNode(n *move.Standing, pass int) (p PlannedNode, takesPart b
 	switch m, file, running := d.member(n.Node), fileSettings(n), runningSettings(n); {
 	case d.Spec.Goal == Restart:
 		if file != nil && running != nil {
-			p.Loads, p.Loses = tlschange.Differences(*running, *file), file.Lacks(d.cluster.InForce(running.Protections()))
+			p.Loads, p.Loses = tlschange.Differences(*running, *file), file.Lacks(d.cluster.Available(running.Protections()))
 		}
 		return p, true
 	case m == nil || m.Origin == (settings{}):

@@ -197,7 +197,7 @@ func (d *draft) addsNothingTo(earlier *run) bool {
 	lostReplicas := s.runs(StageReplication) && d.requires(tlschange.RoleReplicas)
 	rolesDiffer := d.roles != nil && len(d.roleStages()) > 0 || s.runs(StageRetire) || lostReplicas
 	isForgotten := len(d.required) > len(d.cluster.Declared.Required) // after a restore, only the agents know some protections
-	return !rolesDiffer && !isForgotten && !slices.ContainsFunc(d.cluster.InForce(d.promised()), func(name string) bool { return !d.requires(name) })
+	return !rolesDiffer && !isForgotten && !slices.ContainsFunc(d.cluster.Available(d.promised()), func(name string) bool { return !d.requires(name) })
 }
 
 func (r *run) needsOf(c ring.Client, impact clientImpact) []string {

@@ -113,7 +113,7 @@ func (r *run) weakeningReasons(f facts, m *member) []Reason {
 
 	lost, remedy := file.Lacks(f.requiredOf(m.node)), "run `csm protection repair "+id+"`; if you mean it, see `csm protection lower --help`"
 	if len(lost) == 0 && r.Spec.Goal == Restart {
-		lost, remedy = file.Lacks(f.cluster.InForce(m.Origin.Protections())), "undo the edit; if you mean it, abort this migration and plan again"
+		lost, remedy = file.Lacks(f.cluster.Available(m.Origin.Protections())), "undo the edit; if you mean it, abort this migration and plan again"
 	}
 	if len(lost) == 0 {
 		return nil

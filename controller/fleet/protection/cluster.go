@@ -74,8 +74,8 @@ func ReadCluster(ctx context.Context, q state.Querier, name string, now time.Tim
 	return c, nil
 }
 
-// InForce returns the names without the protections that controllers of 1.2 do not know, until the upgrade is finalized.
-func (c Cluster) InForce(names []string) []string {
+// Available returns the names without the protections that controllers of 1.2 do not know, until the upgrade is finalized.
+func (c Cluster) Available(names []string) []string {
 	if c.isBefore13 {
 		return without(names, extras)
 	}
@@ -131,7 +131,7 @@ func (c Cluster) forgotten() []string {
 			}
 		}
 	}
-	return slices.DeleteFunc(without(c.InForce(Names()), c.Declared.Required), func(name string) bool { return 2*knowing[name] <= len(c.Nodes) })
+	return slices.DeleteFunc(without(c.Available(Names()), c.Declared.Required), func(name string) bool { return 2*knowing[name] <= len(c.Nodes) })
 }
 
 // Model returns the settings from which a repair takes its values.
@@ -145,7 +145,7 @@ func (c Cluster) Model() tlschange.Settings {
 // strongest returns the running settings that give the most protections.
 func (c Cluster) strongest() (best tlschange.Settings) {
 	for _, n := range c.Nodes {
-		if s := n.running(); s != nil && len(c.InForce(s.Protections())) >= len(c.InForce(best.Protections())) {
+		if s := n.running(); s != nil && len(c.Available(s.Protections())) >= len(c.Available(best.Protections())) {
 			best = *s
 		}
 	}

@@ -40,7 +40,7 @@ func readExisting(a *state.Apply, cluster string) (Cluster, error) {
 }
 
 func (c Cluster) checkNames(names []string) error {
-	if later := without(names, c.InForce(names)); len(later) > 0 {
+	if later := without(names, c.Available(names)); len(later) > 0 {
 		return state.NotUpgraded("the controllers cannot keep %s yet", later[0])
 	}
 	return CheckNames(names)
@@ -74,7 +74,7 @@ func (c Cluster) keepable(asked []string) ([]string, error) {
 			return nil, fault.New(fault.Refused, "settings-unknown", "the settings that %s runs with are unknown", n.id()).
 				Do("start its agent and Cassandra; if cassandra.yaml is newer than the process, restart Cassandra")
 		case i == 0:
-			present = c.InForce(running.WithoutAddedOptions().Protections()) // as in strongest
+			present = c.Available(running.WithoutAddedOptions().Protections()) // as in strongest
 		default:
 			present = without(present, without(present, running.Protections()))
 		}

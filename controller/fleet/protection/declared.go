@@ -109,7 +109,7 @@ func Raise(a *state.Apply, cluster string, names []string, model tlschange.Setti
 		model.Access = d.Model.Access
 	}
 	d.Model = model.WithAddedOptions(d.Model).Raised(d.Required, d.Model)
-	return d.redeclare(a, cluster, Effective(slices.Concat(c.Required(), c.InForce(names))), raised, actor, reason)
+	return d.redeclare(a, cluster, Effective(slices.Concat(c.Required(), c.Available(names))), raised, actor, reason)
 }
 
 // Lower removes protections of a cluster, and those that need them.

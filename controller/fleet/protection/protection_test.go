@@ -169,7 +169,7 @@ func TestTheExtrasWaitForTheFinalizedUpgrade(t *testing.T) {
 	names := []string{tlschange.InternodeTLS, tlschange.Endpoints, tlschange.JMXLogin}
 	before, after := Cluster{isBefore13: true}, Cluster{}
 
-	if got := before.InForce(names); !slices.Equal(got, names[:1]) {
+	if got := before.Available(names); !slices.Equal(got, names[:1]) {
 		t.Errorf("got %v in force, want %v", got, names[:1])
 	}
 	if before.checkNames(names) == nil {

@@ -59,14 +59,14 @@ func TestADamagedDiskIsRefusedOrHealed(t *testing.T) {
 		{"the state file is broken", func(t *testing.T) { dirty(t, a.dir); scribble(t, a.dir, "state/*/state.db", 4096, 64<<10) },
 			"", func(r startup.Report) bool { return r.Restored }},
 		{"the state is gone", func(t *testing.T) { remove(t, a.dir, "state") }, "", func(r startup.Report) bool { return r.Restored }},
-		{"the state and the snapshots are gone", func(t *testing.T) { remove(t, a.dir, "state"); remove(t, a.dir, "snapshots") }, "",
-			func(r startup.Report) bool { return !r.Restored && r.Applied == 0 && r.FirstIndex == 1 }},
+		{"the state and the snapshots are gone", func(t *testing.T) { remove(t, a.dir, "state"); remove(t, a.dir, "snapshots") },
+			"raft-log-gap", nil},
 		{"the newest snapshot is bad", func(t *testing.T) { scribble(t, a.dir, newest(t, a.dir)+"/state.bin", 100, 10) }, "",
 			func(r startup.Report) bool { return len(r.MovedSnapshots) == 1 && r.SnapshotIndex > 0 && !r.Restored }},
 		{"both snapshots and the state are bad", func(t *testing.T) {
 			scribble(t, a.dir, "snapshots/*/state.bin", 100, 10)
 			remove(t, a.dir, "state")
-		}, "", func(r startup.Report) bool { return len(r.MovedSnapshots) == 2 && r.SnapshotIndex == 0 }},
+		}, "raft-log-gap", nil},
 		{"a snapshot's description is unreadable", func(t *testing.T) { scribble(t, a.dir, newest(t, a.dir)+"/meta.json", 0, 40) }, "",
 			func(r startup.Report) bool { return len(r.MovedSnapshots) == 1 && r.SnapshotIndex > 0 }},
 		{"the log begins after the only good snapshot", func(t *testing.T) {

@@ -179,7 +179,7 @@ func (b *box) openStore(ctx context.Context) (*state.Store, error) {
 	}
 	return state.Open(ctx, state.Options{Dir: startup.StateDir(b.dir), ClusterID: b.w.id, NodeID: b.nodeID,
 		Modules: append([]state.Module{own}, b.more...),
-		Checked: true, Fatal: func(err error) { b.w.t.Errorf("%s: %v", b.name, err) }})
+		Checked: true, MayBeBelowFloor: true, Fatal: func(err error) { b.w.t.Errorf("%s: %v", b.name, err) }})
 }
 
 func (b *box) start() {

@@ -60,7 +60,7 @@ func TestAnIDOfAnotherCommandOrActorIsRefused(t *testing.T) {
 
 func TestARefusedCommandLeavesNothingButItsAuditEntry(t *testing.T) {
 	m := open(t, t.TempDir())
-	w := m.Watch(state.Everything)
+	w := m.Watch("tenants/")
 	defer w.Close()
 	for name, c := range map[string]struct {
 		command state.Proposal

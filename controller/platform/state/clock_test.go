@@ -98,6 +98,7 @@ func TestPruningWaitsForTheConfirmationOfAGap(t *testing.T) {
 
 func TestTheClockOfAnUpgradeInProgressNeverGoesBack(t *testing.T) {
 	log := statetest.Released(t, tokens)
+	log.Must(t, &clusterv1.TermStart{})
 	e := &clusterv1.Envelope{}
 	log.Store.Stamp(e, statetest.Start.Add(-year))
 

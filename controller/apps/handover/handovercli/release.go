@@ -113,10 +113,11 @@ func (x *release) start(heir api.HandOverBody, roles api.HandedOverRoles) error 
 	return x.handOver(file, heir)
 }
 
-// resume finishes the hand-over of a released cluster. Any --plan confirms that, so that the first command can be repeated as it was.
+// resume finishes the hand-over of a released cluster. Beside the first command's file, any --plan confirms that, so that
+// the command can be repeated as it was.
 func (x *release) resume(heir api.HandOverBody, roles api.HandedOverRoles) (err error) {
 	x.describe(roles, heir)
-	if x.Plan == "" || x.DryRun {
+	if isRepeat := x.unfinished != nil && x.Plan != ""; !isRepeat || x.DryRun {
 		if err := x.Confirm(cli.Change{Verb: "hand over", Name: x.cluster, Grave: true}); err != nil || x.DryRun {
 			return err
 		}

@@ -1,0 +1,82 @@
+package consensus
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/startup"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// higherFloor is a release in which the present states are below the floor.
+var higherFloor = []state.Module{{Name: "floor",
+	Alterations: []state.Alteration{{Number: 9401, SQL: `ALTER TABLE controller_join_tokens ADD COLUMN flag TEXT NOT NULL DEFAULT ''`}}}}
+
+// change runs statements on the state of a stopped controller.
+func (b *box) change(statements string) {
+	b.w.t.Helper()
+	ctx := b.w.t.Context()
+	if err := state.UseFile(ctx, startup.StateDir(b.dir), nil, func(f *state.OfflineFile) error {
+		_, err := f.Plain.ExecContext(ctx, statements)
+		return err
+	}); err != nil {
+		b.w.t.Fatal(err)
+	}
+}
+
+func (w *world) converted(boxes ...*box) {
+	w.t.Helper()
+	for _, b := range boxes {
+		w.eventually(b.name+" is at the floor", func() bool { return !b.store.IsBelowFloor() })
+	}
+}
+
+func TestStatesAtDifferentIndexesAreConvertedOnce(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	boxes := w.cluster("a", "b", "c")
+	a, b, c := boxes[0], boxes[1], boxes[2]
+	a.mustWrite("one")
+	c.kill()
+	a.mustWrite("two")
+	b.reads(a)
+	a.kill()
+	b.kill()
+
+	for _, x := range boxes {
+		x.more = higherFloor
+	}
+	c.start()
+	b.start()
+	w.converted(b, c)
+	c.mustWrite("three")
+
+	a.start()
+	w.converted(a)
+	w.identical(a, 3)
+	if got := a.written(); !got["one"] || !got["two"] || !got["three"] {
+		t.Errorf("got the writes %v, want all three", got)
+	}
+}
+
+func TestAFollowerBelowTheFloorGetsTheLeadersStateAndNoWriteIsLost(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.cluster("a", "b", "c")
+	leader, follower := w.leader(), w.follower()
+	follower.kill()
+	follower.change("UPDATE audit_bounds SET converting = 1")
+	follower.start()
+
+	writes := 0
+	w.eventually("the follower is at the floor", func() bool {
+		leader.mustWrite(fmt.Sprint("write-", writes))
+		writes++
+		return !follower.store.IsBelowFloor()
+	})
+
+	w.identical(leader, 3)
+	if got := len(follower.written()); got < writes {
+		t.Errorf("got %d writes, want %d", got, writes)
+	}
+}
