@@ -17,7 +17,7 @@ var (
 
 const exampleYAML = `C:\cassandra\conf\cassandra.yaml`
 
-// HostPath returns the agent.yaml of this host. Earlier releases read \etc\csm\agent.yaml. Every user may create that file,
+// HostPath returns the agent.yaml of this host. An installation may have it at \etc\csm\agent.yaml. Every user may create that file,
 // so it counts only if it belongs to the administrators or the caller.
 func HostPath() string {
 	const previous = `\etc\csm\agent.yaml`

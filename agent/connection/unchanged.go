@@ -87,8 +87,6 @@ func (s *sentFacts) shorten(r *agentv1.Report, withRing bool) *agentv1.Report {
 			s.viewSum = sumOf(view)
 		}
 		out.RingSha256 = s.viewSum
-	case s.control.GetKeepsRing() && isSameView && !withRing:
-		out.RingUnchanged = true
 	default:
 		out.Instance.Ring = view
 	}

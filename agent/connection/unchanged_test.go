@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"slices"
 	"testing"
 	"time"
 
@@ -15,27 +14,6 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-func TestARingViewIsSentOnlyWhenItIsNewOrTheControllerIsOld(t *testing.T) {
-	first, second := &agentv1.RingView{Source: "first"}, &agentv1.RingView{Source: "second"}
-	for kept, want := range map[bool][]string{true: {"-", "second", "-", "", "second"}, false: {"first", "second", "second", "", "second"}} {
-		sent := &sentFacts{control: &agentv1.Control{KeepsRing: kept}, view: first}
-		var got []string
-		for _, view := range []*agentv1.RingView{first, second, second, nil, second} {
-			whole := &agentv1.Report{Instance: &agentv1.InstanceFacts{Rack: "r1", Ring: view}}
-			r := sent.shorten(whole, false)
-			if r.Instance.Rack != "r1" || whole.Instance.Ring != view {
-				t.Fatalf("sent %v of %v", r, whole)
-			}
-			if got = append(got, r.Instance.Ring.GetSource()); r.RingUnchanged {
-				got[len(got)-1] += "-"
-			}
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("kept %v: %q, want %q", kept, got, want)
-		}
-	}
-}
 
 func TestAControllerThatTakesHashesGetsOnlyWhatHasChanged(t *testing.T) {
 	view := &agentv1.RingView{Source: "nodetool"}

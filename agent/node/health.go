@@ -310,7 +310,7 @@ func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agent
 		h.Reason, h.Unprobed = clip.Bytes(e.Reason, 64), clip.Bytes(e.Error(), 1000)
 		return cmp.Or(first, err)
 	}
-	h.Probes, h.SingleReplica, h.Placement, h.Reason, h.Unprobed = ring.Probes, ring.SingleReplica, ring.Placement, ring.Reason, ring.Unprobed
+	h.Probes, h.SingleReplica, h.Reason, h.Unprobed = ring.Probes, ring.SingleReplica, ring.Reason, ring.Unprobed
 	h.Keyspaces = ring.Keyspaces
 	n.health.tools.Find(ctx, conn, c.Seen)
 	if running := (tlschange.Settings{Authenticator: inst.RunningAuthenticator()}); !running.HasLogins() && inst.IsSeed() {

@@ -52,7 +52,7 @@ func (n *Node) listListeners(ctx context.Context, inst *cassandra.Instance, up b
 	n.poke()
 }
 
-// listenerFacts is never nil, so that the controllers can tell this agent from an older one. The caller holds n.mu.
+// listenerFacts is never nil, because the controllers read nil as ports that were not examined. The caller holds n.mu.
 func (n *Node) listenerFacts(inst *cassandra.Instance) *agentv1.ListenerFacts {
 	l := &n.listeners
 	switch {

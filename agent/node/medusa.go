@@ -304,7 +304,7 @@ func (k *medusaKeeper) fetch(ctx context.Context, keepsLogin bool) (*medusa.File
 func (k *medusaKeeper) ask(ctx context.Context, request *agentv1.GetMedusaFilesRequest) (r *agentv1.GetMedusaFilesResponse, err error) {
 	err = k.client.Call(ctx, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
 		r, err = c.GetMedusaFiles(ctx, request)
-		if status.Code(err) == codes.Unimplemented { // a controller of release 1.2
+		if status.Code(err) == codes.Unimplemented { // a controller that does not offer the call has no files
 			r, err = &agentv1.GetMedusaFilesResponse{}, nil
 		}
 		return err

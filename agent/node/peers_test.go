@@ -30,7 +30,7 @@ func TestAProofDialsTheAddressThatCassandraOrADriverDials(t *testing.T) {
 		{"prefer_local", internode, public, true, true, private},
 		{"prefer_local, another data centre", internode, public, false, true, public},
 		{"prefer_local is not for clients", cql, public, true, true, public},
-		{"an older controller", internode, "", false, false, private},
+		{"no broadcast address", internode, "", false, false, private},
 	} {
 		task := &agentv1.ProofTask{Port: &agentv1.Port{Kind: c.kind, Address: private}, BroadcastAddress: c.broadcast, SameDatacenter: c.isNear}
 		if got := addressesOf(task, &cassandra.Instance{PrefersLocal: c.prefersLocal})[0]; got != c.want {

@@ -63,7 +63,7 @@ type request struct {
 	Settings tlschange.Settings `json:"settings"`
 	Password string             `json:"password,omitempty"`
 	Recall   Recall             `json:"recall,omitzero"`
-	// Whole selects RestoreWhole. The helper of release 1.0.0 always restores the whole file.
+	// Whole selects RestoreWhole.
 	Whole bool `json:"whole,omitempty"`
 	// Medusa selects the lines of medusa.ini.
 	Medusa medusa.Lines `json:"medusa,omitzero"`

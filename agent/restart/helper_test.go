@@ -79,7 +79,7 @@ func TestAHeldHelperStillRestores(t *testing.T) {
 		n.writeYAML(tuning + n.yaml())
 
 		request := map[string]any{"do": "restore", "instance": n.Config, "settings": before}
-		if whole { // the agent of release 1.0.0 does not know the field
+		if whole {
 			request["whole"] = true
 		}
 		n.must(n.ask(n.Site, fault.New(fault.Refused, "held", "held"), request))

@@ -120,7 +120,7 @@ func (r *Runner) Observe(inst *cassandra.Instance) {
 		return
 	}
 	if p := inst.Process; p.ID != "" && (p.ID != r.Process || r.Loaded != nil && !r.Loaded.Access.Known()) {
-		if p.ID != r.Process { // otherwise an older agent saved the settings, without Access
+		if p.ID != r.Process { // otherwise the saved settings lack Access
 			r.Process, r.Loaded = p.ID, nil
 		}
 		if info, err := os.Stat(inst.ConfigPath); err == nil && info.ModTime().Before(p.Started.Add(startSlack)) {
@@ -131,7 +131,7 @@ func (r *Runner) Observe(inst *cassandra.Instance) {
 		_ = r.save() // logged; the next run compares the times again
 	}
 	if running := r.running(); running != nil {
-		if file := inst.Settings(); file != nil { // an older agent saved fewer options
+		if file := inst.Settings(); file != nil { // the saved settings may lack options
 			*running = running.WithAddedOptions(*file)
 			if r.Step.ID == 0 { // only sstableloader reads this key, so an edit of it needs no restart
 				running.SSLStoragePort = file.SSLStoragePort

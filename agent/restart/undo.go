@@ -64,7 +64,7 @@ func recordEdit(path string, previous, written []byte) error {
 	return unwritable(atomicfile.Replace(path+editSuffix, record, 0o600), path+editSuffix)
 }
 
-// readEditRecord returns nil unless the record belongs to previous. The helper of release 1.0.0 writes only the copy.
+// readEditRecord returns nil unless the record belongs to previous. A stored copy may have no record.
 func readEditRecord(path string, previous []byte) *editRecord {
 	var record editRecord
 	data, err := readFile(path + editSuffix)

@@ -124,7 +124,7 @@ func TestAnEditThatCannotStayIsKeptInACopy(t *testing.T) {
 		"a key of the agent": {stays: true, edit: func(n *node) {
 			n.writeYAML(strings.ReplaceAll(n.yaml(), "node-keystore", "own-keystore"))
 		}},
-		"an edit by release 1.0.0": {edit: func(n *node) { n.must(os.Remove(n.Config + ".csm-edit")) }},
+		"a copy without a record": {edit: func(n *node) { n.must(os.Remove(n.Config + ".csm-edit")) }},
 		"the record of another edit": {edit: func(n *node) {
 			n.writeBeside("cassandra.yaml"+restart.BackupSuffix, head+"# later\n")
 		}},

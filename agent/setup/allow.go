@@ -115,7 +115,7 @@ func (h *Host) Allow(what []string) (err error) {
 	entry := child(d.top(), "cassandra").Content[0]
 	repair := slices.Contains(what, AllowRepair)
 	d.set(entry, "manage_yaml", repair || slices.Contains(what, AllowEdit))
-	if repair != h.Instance().RepairYAML { // earlier releases refuse the key
+	if repair != h.Instance().RepairYAML { // the file gets no key that it does not need
 		d.set(entry, "repair_yaml", repair)
 	}
 	if name != h.Instance().Hooks.Restart {

@@ -59,9 +59,6 @@ func Ring(ctx context.Context, r Reader, tableName string) (*agentv1.HealthFacts
 		return nil, unread(err, "system_schema.keyspaces")
 	}
 	f.SingleReplica, f.Keyspaces = singleReplica(keyspaces), keyspacesOf(keyspaces, isCut)
-	if !isCut {
-		f.Placement = placementOf(keyspaces)
-	}
 	if !strings.HasSuffix(partitioner, murmur3) {
 		f.Reason, f.Unprobed = "partitioner", fmt.Sprintf("ranges of %.100s are not read", partitioner)
 		return f, nil

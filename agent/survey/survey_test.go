@@ -327,26 +327,6 @@ func TestKeyspacesOfOneReplicaAreNamed(t *testing.T) {
 	}
 }
 
-func TestItIsToldWhetherARackMayHoldTwoReplicas(t *testing.T) {
-	c := ringOf(t, 1, six(), simple...)
-	add := func(name string, how ...string) {
-		c.rows["FROM system_schema.keyspaces"] = append(c.rows["FROM system_schema.keyspaces"],
-			cql.Row{"keyspace_name": []byte(name), "replication": cqltest.Pairs(how...)})
-	}
-	add("system_traces", "class", "x.SimpleStrategy", "replication_factor", "2") // as shipped, and read by no application
-	add("system_auth", "class", "x.SimpleStrategy", "replication_factor", "1")
-	add("a", "class", "x.NetworkTopologyStrategy", "east", "3", "west", "5/1")
-	add("b", "class", "x.EverywhereStrategy")
-	add("c", "class", "x.SimpleStrategy", "replication_factor", "3")
-	add("d", "class", "com.example.Own", "replication_factor", "1")
-	f, err := survey.Ring(t.Context(), c, "")
-	if err != nil || f.Placement.GetReplicas() != 5 || !slices.Contains(f.Placement.Scattered, "c") ||
-		!slices.Contains(f.Placement.Scattered, "d") ||
-		slices.ContainsFunc(f.Placement.Scattered, func(s string) bool { return strings.HasPrefix(s, "system_") || s == "a" || s == "b" }) {
-		t.Errorf("%v %v", f.GetPlacement(), err)
-	}
-}
-
 func TestWhatIsUnderWay(t *testing.T) {
 	c := &canned{t: t, fails: map[string]error{}, rows: map[string][]cql.Row{
 		"streaming": {{"operation": []byte("Bootstrap"), "status": []byte("start"), "peers": cqltest.Texts("/10.0.0.2:7000")},

@@ -47,8 +47,8 @@ type Problems struct {
 	stored bool
 }
 
-// Stored reports whether the text is read by the function Stored. A Checker then skips every rule that is newer than the
-// first release of its format.
+// Stored reports whether the text is read by the function Stored. A Checker then skips every rule that a stored
+// document may never have had to meet.
 func (p *Problems) Stored() bool { return p.stored }
 
 // Add reports a problem with a key, such as "listen.api" or "cassandra[0].config". The line is that of the key, or of

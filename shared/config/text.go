@@ -14,7 +14,7 @@ func Text[T any](name string, text []byte) (T, error) {
 
 // Stored reads a document that CSM accepted earlier and kept, such as a policy in the state or a plan in a transcript.
 // It agrees with Text on everything that Text accepts. Where Text refuses because YAML would drop or change something,
-// Stored follows YAML as the first releases did: an upgrade must not make a stored document unreadable.
+// Stored follows YAML: an upgrade must not make a stored document unreadable.
 func Stored[T any](name string, text []byte) (T, error) {
 	return read[T](text, &Problems{Path: name, lines: map[string]int{}, text: true, stored: true})
 }

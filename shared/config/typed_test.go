@@ -92,7 +92,7 @@ func TestWhatYAMLWouldMisreadIsRefusedWithItsPlace(t *testing.T) {
 	}
 }
 
-// Transcripts of ceremonies hold plans that the first releases read with yaml.Unmarshal.
+// Transcripts of ceremonies hold plans that only yaml.Unmarshal has checked.
 func TestAStoredDocumentIsReadAsYAMLReadsIt(t *testing.T) {
 	for text := range misread {
 		var want document

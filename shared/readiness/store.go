@@ -139,9 +139,6 @@ func servesOnlyCQL(s *agentv1.StoreFacts) bool {
 // names reports the addresses that endpoint verification would not find in the certificate.
 func (j *judge) names(s *agentv1.StoreFacts, leaf *Found) {
 	want, err := certificate.ParseNames(s.Required.GetDns(), s.Required.GetIps(), nil)
-	if s.Required == nil {
-		want, err = j.addresses()
-	}
 	if err != nil || want.Empty() {
 		j.unseen("names of store "+s.Store, "the agent did not say which names it must carry", "update the agent")
 		return
@@ -163,18 +160,6 @@ func (j *judge) names(s *agentv1.StoreFacts, leaf *Found) {
 		f.Remedy = "renew the certificate with these names before any restart"
 	}
 	j.add(f)
-}
-
-// addresses returns the node's addresses, for older agents that do not report required names.
-func (j *judge) addresses() (certificate.Names, error) {
-	i := j.node.Instance
-	var ips []string
-	for _, a := range []string{i.GetListenAddress(), i.GetBroadcastAddress(), i.GetRpcAddress()} {
-		if a != "" && a != "0.0.0.0" && a != "::" && !slices.Contains(ips, a) {
-			ips = append(ips, a)
-		}
-	}
-	return certificate.ParseNames(nil, ips, nil)
 }
 
 // shared says which other nodes, and which other files of this one, hold the same private key.

@@ -16,7 +16,7 @@ type Option struct {
 	IsClass bool
 	// Protection is the one with which the key comes back, when an agent repairs the file.
 	Protection string
-	// Since is the schema number that has added the option to running migrations, or 0. Earlier programs know nothing of it.
+	// Since is the schema step that adds the option to stored migrations, or 0. Stored settings may lack such an option.
 	Since int
 
 	// written has the values between which CSM changes the key, as YAML. An empty one removes the line.
@@ -114,7 +114,7 @@ func (o Option) yaml(s *Settings) string {
 	return value
 }
 
-// WithoutAddedOptions returns the settings as a program sees them that knows no option with a Since.
+// WithoutAddedOptions returns the settings without the options that have a Since.
 func (s Settings) WithoutAddedOptions() Settings {
 	for _, o := range Options {
 		if o.Since != 0 {
@@ -124,7 +124,7 @@ func (s Settings) WithoutAddedOptions() Settings {
 	return s
 }
 
-// WithAddedOptions completes settings that such a program has saved, with the values of other.
+// WithAddedOptions completes saved settings that lack such options, with the values of other.
 func (s Settings) WithAddedOptions(other Settings) Settings {
 	for _, o := range Options {
 		if o.Since != 0 && *o.field(&s) == "" {

@@ -29,7 +29,7 @@ type Settings struct {
 	Client    Client    `json:"client"`
 	// Authenticator is a class without its package.
 	Authenticator string `json:"authenticator"`
-	// Access is zero in the settings of a migration that leaves it alone, and in the reports of older agents.
+	// Access is zero in the settings of a migration that leaves it alone, and in stored settings that lack it.
 	Access Access `json:"access,omitzero"`
 	JVM    JVM    `json:"jvm,omitzero"`
 	// AuthReads is auth_read_consistency_level. Like Access, it is empty if a migration leaves it alone or an agent does not tell.

@@ -383,9 +383,10 @@ func TestAHelloThatCannotBeServedIsRefusedClearly(t *testing.T) {
 	}{
 		"clock":    {"clock-skew", func(h *agentv1.Hello) { h.Agent.Clock = timestamppb.New(w.log.Clock.Now().Add(-11 * time.Minute)) }},
 		"protocol": {"protocol-newer", func(h *agentv1.Hello) { h.Agent.Protocol = 2 }},
+		"release":  {"agent-too-old", func(h *agentv1.Hello) { h.Agent.Version = "v1.1.0" }},
 		"bounds":   {"out-of-bounds", func(h *agentv1.Hello) { h.Instance.Rack = strings.Repeat("r", 200) }},
 	} {
-		a := w.join(map[string]string{"clock": "n1", "protocol": "n2", "bounds": "n3"}[name])
+		a := w.join(map[string]string{"clock": "n1", "protocol": "n2", "bounds": "n3", "release": "n4"}[name])
 		c.change(a.hello)
 		a.dial()
 		wantReason(t, next(t, a.ended, "end"), c.reason)

@@ -27,6 +27,9 @@ func (s *Server) Join(ctx context.Context, r *agentv1.JoinRequest) (*agentv1.Joi
 		return nil, fault.New(fault.Invalid, "join-method", "joining by %q is not known here", r.Method).
 			Do("set join.method in agent.yaml to token, possession or kubernetes")
 	}
+	if err := checkRelease(r.Agent); err != nil {
+		return nil, err
+	}
 	if err := s.checkClock(r.GetAgent().GetClock()); err != nil {
 		return nil, err
 	}

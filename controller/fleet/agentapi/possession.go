@@ -100,7 +100,7 @@ func chooseAnchor(anchors []trust.Anchor, cluster string, chain []*x509.Certific
 	case best.State != "active":
 		return best, fault.New(fault.Refused, "anchor-expired", "the registration of the CA ended at %s",
 			best.Expires.Format(time.RFC3339)).
-			Do("register it again with `csm trust anchor-add`, or join by a token")
+			Do("register it again with `csm cluster trust add-anchor`, or join by a token")
 	}
 	return best, nil
 }

@@ -47,7 +47,7 @@ func (s *Server) checkQuorum(ctx context.Context) error {
 func (p *pusher) completeRing(ctx context.Context, m *agentv1.Report, report *clusterv1.AgentReported) (isKnown bool, _ error) {
 	switch {
 	case len(report.RingSha256) > 0:
-	case m.RingUnchanged, len(m.RingSha256) > 0 && bytes.Equal(m.RingSha256, p.ringSum):
+	case len(m.RingSha256) > 0 && bytes.Equal(m.RingSha256, p.ringSum):
 		report.RingSha256, report.Ring = p.ringSum, p.pending.GetRing()
 	case len(m.RingSha256) > 0:
 		report.RingSha256 = m.RingSha256

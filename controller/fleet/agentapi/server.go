@@ -5,6 +5,7 @@
 // Apply, not this package, decides about moves. This package refuses:
 //   - calls without an identity, except Join;
 //   - identities that are suspended, revoked, replaced or expired;
+//   - agents that are too old or too new;
 //   - clocks that are more than ten minutes off;
 //   - messages that exceed their bounds, and calls that exceed the rate limit.
 //

@@ -26,9 +26,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Protocol is the newest version of the agents' protocol that this controller speaks.
-const Protocol = 1
-
 // reportPause is the minimum time between two recorded reports of one agent. Of the reports in between, only the newest
 // is kept.
 const reportPause = time.Second
@@ -96,12 +93,11 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	if hello == nil {
 		return fault.New(fault.Invalid, "no-hello", "a stream begins with Hello")
 	}
-	if err := s.checkClock(hello.GetAgent().GetClock()); err != nil {
+	if err := checkRelease(hello.Agent); err != nil {
 		return err
 	}
-	if v := hello.GetAgent().GetProtocol(); v > Protocol {
-		return fault.New(fault.Refused, "protocol-newer", "the agent speaks version %d of the protocol, this controller %d", v, Protocol).
-			Do("update the controllers before the agents")
+	if err := s.checkClock(hello.GetAgent().GetClock()); err != nil {
+		return err
 	}
 	takesHashes := s.Store.InForce(ring.SchemaChanges)
 	report, err := fleet.Report{UID: c.UID, Incarnation: c.Incarnation, Agent: hello.Agent, Instance: hello.Instance,
@@ -184,7 +180,7 @@ func (p *pusher) run(ctx context.Context) error {
 	relayTasks, stopRelays := p.s.Relays.Listen(p.x.Node)
 	defer stopRelays()
 
-	if err := p.sendControl(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()), KeepsRing: true,
+	if err := p.sendControl(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()),
 		TakesHashes: p.takesHashes}); err != nil {
 		return err
 	}

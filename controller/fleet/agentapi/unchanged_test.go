@@ -124,14 +124,14 @@ func TestAReportWithoutItsRingKeepsAViewThatIsStillPending(t *testing.T) {
 	w := newWorld(t).listen()
 	a := w.join("n1")
 	a.open()
-	if !next(t, a.control, "first message").KeepsRing {
-		t.Fatal("the controller does not offer to keep the ring")
-	}
 	a.hello.Instance.Ring = ringOf(3)
 	a.facts() // waits for the pause between two reports
+	view, err := proto.MarshalOptions{Deterministic: true}.Marshal(a.hello.Instance.Ring)
+	w.must(err)
+	sum := sha256.Sum256(view)
 	a.hello.Instance.Ring, a.hello.Instance.Rack = nil, "r2"
 	w.must(a.stream.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Report{Report: &agentv1.Report{Agent: a.hello.Agent,
-		Instance: a.hello.Instance, Stores: a.hello.Stores, RingUnchanged: true}}}))
+		Instance: a.hello.Instance, Stores: a.hello.Stores, RingSha256: sum[:]}}}))
 	changed := w.log.Store.Watch(a.node)
 	defer changed.Close()
 	for deadline := time.Now().Add(patience); ; w.log.Clock.Advance(time.Second) {

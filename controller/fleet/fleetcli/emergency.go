@@ -94,7 +94,8 @@ func byExpiry(a, b api.Node) int {
 func healthFacts(n api.Node) (facts nodehealth.Node, obstacle nodehealth.Obstacle) {
 	a := n.Agent
 	facts = nodehealth.Node{Name: n.Name, State: n.State, StateReason: n.StateReason,
-		Agent: nodehealth.Agent{Mode: a.Mode, Hold: a.Hold, Connected: a.Connected, Pushed: a.Pushed, Transition: a.TransitionTime}}
+		Agent: nodehealth.Agent{Version: a.Version, Mode: a.Mode, Hold: a.Hold, Connected: a.Connected, Pushed: a.Pushed,
+			Transition: a.TransitionTime}}
 	for _, s := range n.Stores {
 		facts.Stores = append(facts.Stores, nodehealth.Store{State: s.State})
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/supported"
 )
 
 // AgentSuspended is a consequence of a copied identity, or the decision of an operator.
@@ -12,6 +13,9 @@ var AgentSuspended = health.Define(health.Kind{Type: "agent-suspended", Scope: h
 	Doc: "The identity of the agent is suspended."})
 
 var (
+	agentTooOld = health.Define(health.Kind{Type: "agent-too-old", Scope: health.Node, Severity: health.Warning, Worst: health.Error,
+		Check: health.CheckAgents, StopsRenewal: true, Causes: []*health.Kind{agentAway, health.LeafExpires},
+		Doc: "The controllers refuse the release that the agent last reported."})
 	held = health.Define(health.Kind{Type: "held", Scope: health.Node, Severity: health.Warning, Worst: health.Error,
 		Check: health.CheckFreeze, Runbook: "frozen-too-long", StopsRenewal: true,
 		Causes: []*health.Kind{health.LeafExpires}, Doc: "A HOLD file stops the agent."})
@@ -37,6 +41,9 @@ func (n Node) membershipProblems() []problem {
 		return []problem{onlyBlocking("agent-revoked", n.describe("the agent is revoked: %s", n.StateReason).
 			Fix("if the node has left for good, `csm node delete "+n.shortName()+" --reason ...` frees its name; to use it again, run {}",
 				"csm node rejoin "+n.shortName()))}
+	case supported.IsTooOld(n.Agent.Version) && !n.Agent.Pushed: // the next push brings the controller's own agent
+		return []problem{blocking(agentTooOld.On(n.Name, "the controllers refuse csm-agent %s, so the node's certificates are not renewed",
+			n.Agent.Version).Do("upgrade csm-agent on the node to " + supported.Oldest + " or later; Cassandra needs no restart"))}
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ type Node struct {
 
 // Agent is the node's agent.
 type Agent struct {
-	Mode, Hold, Controller string
+	Version, Mode, Hold, Controller string
 	// Orphaned means that the controller that held its stream is unreachable. Pushed means that it runs only over SSH.
 	Connected, Orphaned, Pushed bool
 	// Transition is when it last connected or disconnected.

@@ -115,7 +115,7 @@ const (
 	freshBackup = 24 * time.Hour
 	// caughtUp is how many entries a controller may lag behind the leader when the next one stops.
 	caughtUp = 1000
-	// clockOff and diskLow are the limits beyond which a controller of some release does not lead.
+	// clockOff and diskLow are the limits beyond which a controller does not lead.
 	clockOff = 10 * time.Minute
 	diskLow  = 0.05
 	// unversioned is the version of a program that was built without make.

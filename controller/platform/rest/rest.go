@@ -192,7 +192,7 @@ func build(d Deps, features []Routes) (http.Handler, huma.API) {
 	s.renewing = s.verifierOfRenewals()
 	r := chi.NewRouter()
 	r.Use(openExchange, acceptFullNames)
-	r.Use(s.begin, s.recoverPanic, s.bound, s.enter)
+	r.Use(s.begin, s.recoverPanic, refuseOldCSM, s.bound, s.enter)
 	r.NotFound(s.notFound)
 	r.MethodNotAllowed(s.methodNotAllowed)
 	s.api = humachi.New(r, apiConfig())

@@ -12,37 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
-	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 )
-
-func TestAnUpgradePlanNamesVoidedApprovalsFirst(t *testing.T) {
-	t.Parallel()
-	ada, sam := withApprover(t, "--template", "*")
-	askAsReleased := func(action, host string) string { // with the effects that 18a3b283 stored
-		p := &plan.Plan{Verb: "get a certificate in", Name: "tenants/default", Action: action, Hash: plan.Hash("", "", host),
-			Effects: []string{"CA internal, template server", "common name: none", "names: " + host, "validity: 720h"}}
-		r := approval.Request{Method: "POST", Path: "/v1/tenants/default/certificates:issue", Body: fmt.Appendf(nil, `{"dns":[%q]}`, host)}
-		name, err := approval.New(ada.w.Log.Store, ada.w.Log, ada.w.Log.Clock).Ask(t.Context(), "default", r, p, "certificate:ada", "ada")
-		ada.must(err)
-		return strings.TrimPrefix(name, approval.Name("default", ""))
-	}
-	pending, granted := askAsReleased(plan.Issue, "a.example"), sam.approves(askAsReleased(plan.Issue, "b.example"))
-	ada.prints(0, "approval cancel "+askAsReleased(plan.Issue, "c.example"))
-	askAsReleased(plan.ExportKey, "d.example")
-	ada.pending(ada.issueIn("default", "internal"))
-
-	first, _, _ := strings.Cut(ada.prints(10, "upgrade plan"), "\n\n") // the world has no backups
-	ada.wantText(first, "voids these approvals", granted+": approved", pending+": pending", "certificate:ada")
-
-	var got struct{ VoidedApprovals, Findings []any }
-	ada.must(json.Unmarshal([]byte(ada.prints(10, "upgrade plan -o json", "no verified backup")), &got))
-	if len(got.VoidedApprovals) != 2 {
-		t.Errorf("voided approvals: got %v, want %s and %s", got.VoidedApprovals, granted, pending)
-	}
-	if strings.Contains(fmt.Sprint(got.Findings), "approval") {
-		t.Errorf("findings: got %v, want none about approvals", got.Findings)
-	}
-}
 
 // askedPlan returns the plan to which the approval of a command line is bound.
 func (u user) askedPlan(line string) api.ChangePlan {
@@ -63,8 +33,8 @@ func TestAnUpgradeVoidsNoApproval(t *testing.T) {
 	t.Parallel()
 	const file = "testdata/approvalhashes.json"
 	ada, _ := withDatabase(t)
-	ada.prints(0, "app register orders")
-	ada.prints(0, "role create night --allow node:renew")
+	ada.prints(0, "app create orders")
+	ada.prints(0, "access role create night --allow node:renew")
 	ada.holding("sam", "security-officer", "tenants/default")
 	ada.prints(0, "approval require --template * --yes --action "+strings.Join(approval.Actions, ","))
 	delete(ada.env, "CSM_CLUSTER")
@@ -77,13 +47,13 @@ func TestAnUpgradeVoidsNoApproval(t *testing.T) {
 		{"server certificate", "certificate issue --ca internal --template server --ttl 36h --server-key P-384 --dns web.example"},
 		{"bundle", "bundle create orders -c prod --role shop_reader --ttl 30d --link"},
 		{"gateway", "gateway create prod/main --host cql.example"},
-		{"temporary access", "db access request -c prod --role shop_reader --for 2h --reason incident --out ~/access.zip"},
+		{"temporary access", "db access request -c prod --role shop_reader --ttl 2h --reason incident --out ~/access.zip"},
 		{"roles file", "db apply -c prod -f " + ada.file("more.yaml", shopRoles+"  - {name: extra}\n")},
 		{"grant", "access grant night certificate:sam"},
 		{"built-in role", "access grant operator certificate:sam"},
-		{"role", "role update night --allow node:suspend"},
-		{"trust rule", "trust-rule create ci --issuer https://127.0.0.1:1 --claim repository=acme/orders --role operator"},
-		{"template", "template set billing -f " + ada.file("billing.yaml", "base: application\n")},
+		{"role", "access role update night --allow node:suspend"},
+		{"trust rule", "access trust-rule create ci --issuer https://127.0.0.1:1 --claim repository=acme/orders --role operator"},
+		{"template", "certificate template set billing -f " + ada.file("billing.yaml", "base: application\n")},
 		{"join token", "cluster join-command prod/n9 --dns n9.example"},
 		{"imported CA", "ca import ring --region eu --key-file " + ada.joined(key) + " --chain " + ada.joined(cert) +
 			" --crl " + ada.joined(crl)},

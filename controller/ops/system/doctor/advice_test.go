@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
@@ -74,15 +73,6 @@ func TestAFreezeIsCriticalOnlyOverACertificateThatIsDue(t *testing.T) {
 	}
 }
 
-func TestExpiryUnderAFreezeAsksToUnfreeze(t *testing.T) {
-	t.Parallel()
-	alarm := freeze.Expiry{Stores: 2, First: noon}.Message(freeze.Freeze{Scope: "tenants/default/clusters/prod"})
-	x := worst(problem(alarm))
-	if x.Message != alarm || x.Next != "csm cluster unfreeze prod --reason WHY -T default" || x.Runbook != Runbook("frozen-too-long") {
-		t.Errorf("got %+v", x)
-	}
-}
-
 func TestANodeWithoutItsAgentIsNotToldToRenew(t *testing.T) {
 	t.Parallel()
 	x := worst(expiresIn(10*day), func(f *Facts) { f.Nodes[0].Agent.Connected = false })
@@ -104,7 +94,7 @@ func TestTheKindDecidesAboutAControllersProblemAndNotItsText(t *testing.T) {
 
 	got := worst(problem(text), func(f *Facts) { f.Problems = []health.Condition{testDisk.On(name, text)} })
 
-	want := Finding{Severity: Critical, Code: "problem", Type: "test-disk", Check: "controllers", Resource: name, Message: text,
+	want := Finding{Severity: Critical, Code: "test-disk", Type: "test-disk", Check: "controllers", Resource: name, Message: text,
 		Runbook: Runbook("disk-full")}
 	if got != want {
 		t.Errorf("got %+v, want %+v", got, want)

@@ -7,7 +7,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -20,7 +19,7 @@ func findingOf(c health.Condition, subject string) Finding {
 	k := c.Kind()
 	x := Finding{Severity: c.Severity, Code: c.Type, Type: c.Type, Check: k.Check, Resource: c.Resource, Subject: subject,
 		Message: c.Message, Next: c.Remedy, Command: c.Command, CausedBy: c.CausedBy, WaitsFor: k.WaitsFor,
-		Advice: k.Advice, Runbook: Runbook(cmp.Or(k.Runbook, older.Runbook(c.Type)))}
+		Advice: k.Advice, Runbook: Runbook(k.Runbook)}
 	if c.Severity == health.Error {
 		x.Severity = Critical
 	}

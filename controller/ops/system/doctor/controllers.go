@@ -3,9 +3,7 @@ package doctor
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 )
 
 func noQuorum(f Facts, _ Limits) []Finding {
@@ -19,43 +17,23 @@ func noQuorum(f Facts, _ Limits) []Finding {
 	return []Finding{findingOf(c, "system")}
 }
 
-// Scripts know the problems of the status by these codes. The field Type tells them apart.
-const problemCode, approvalCode = "problem", "approval"
-
 func controllerProblems(f Facts, _ Limits) (out []Finding) {
 	if !f.Status.Quorum {
 		return nil // they only repeat noQuorum
 	}
-	if len(f.Problems) == 0 {
+	if len(f.Problems) == 0 { // the controller's diagnosis has failed, so csm has only the sentences of the status
 		for _, text := range f.Status.Problems {
-			out = append(out, olderFinding(older.ParseProblem(text)))
+			out = append(out, Finding{Severity: Warning, Code: "not-diagnosed", Check: health.CheckControllers, Resource: "system",
+				Message: text, Next: "csm system controllers"})
 		}
 	}
 
 	for _, c := range f.Problems {
 		x := findingOf(c, "")
-		x.Code, x.Check = problemCode, health.CheckControllers
-		if x.WaitsFor != "" {
-			x.Code = approvalCode
-		}
+		x.Check = health.CheckControllers
 		out = append(out, x)
 	}
 	return out
-}
-
-func olderFinding(p older.Problem) Finding {
-	c := health.Condition{Severity: p.Severity, Resource: "system", Message: p.Message, Remedy: p.Remedy}
-	if p.FreezeScope != "" {
-		c.Resource = p.FreezeScope
-		c = c.Run(nodehealth.UnfreezeCommand(p.FreezeScope))
-	}
-
-	x := findingOf(c, "")
-	x.Code, x.Runbook = problemCode, Runbook(p.Runbook)
-	if p.Pending {
-		x.Code = approvalCode
-	}
-	return x
 }
 
 func mixedVersions(f Facts, _ Limits) []Finding {

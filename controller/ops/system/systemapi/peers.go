@@ -66,7 +66,7 @@ func (d Deps) slowConditions(ctx context.Context, members []consensus.MemberStat
 	return out, unanswered
 }
 
-// askPeer returns the own conditions of a controller. One of an older release does not answer.
+// askPeer returns the own conditions of a controller.
 func (d Deps) askPeer(ctx context.Context, peer string) (own []health.Condition, answered bool) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()

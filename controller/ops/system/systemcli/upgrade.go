@@ -14,7 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Upgrade returns the `csm system plan-upgrade` command.
@@ -31,11 +30,14 @@ func Upgrade(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&version, "release", "",
 		"release to be installed; default: that of csm, or a newer one that a controller runs")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		p, raw, err := readPlan(s, cli.Pick(upgrade.ReleaseName(version), ui.Version)) // earlier controllers need the v
+		p, raw, err := readPlan(s, cli.Pick(version, ui.Version))
 		if err != nil {
 			return err
 		}
-		if err := printPlan(s, raw, planText(p, s.Now())); err != nil {
+		if raw, err = addTooOldAgents(s, &p, raw); err != nil {
+			return err
+		}
+		if err := s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, s.Now())}); err != nil {
 			return err
 		}
 		if len(p.Findings) > 0 {
@@ -49,51 +51,8 @@ func getUpgrade(version string) op.Request[upgrade.UpgradePlan] {
 	return op.As[upgrade.UpgradePlan](op.GetUpgrade(op.GetUpgradeQuery{Version: version}))
 }
 
-// readPlan gets the plan from a controller. Controllers of the first release have no plans, so csm then builds one.
-func readPlan(s *cli.Session, version string) (p upgrade.UpgradePlan, raw json.RawMessage, err error) {
-	if p, raw, err = cli.Get(s, getUpgrade(version)); !fault.Is(err, fault.NotFound) {
-		return p, raw, err
-	}
-	f, err := upgradeFacts(s, version)
-	if err != nil {
-		return p, nil, err
-	}
-	p = upgrade.Make(f)
-	raw, err = json.Marshal(p)
-	return p, raw, err
-}
-
-// upgradeFacts reads what controllers of the first release report.
-func upgradeFacts(s *cli.Session, version string) (f upgrade.Facts, err error) {
-	st, _, err := cli.Get(s, op.GetSystem())
-	if err != nil {
-		return f, err
-	}
-	f = upgrade.Facts{Now: s.Now(), Version: version, Quorum: st.Quorum, Agents: map[string]int{}}
-	for _, c := range st.Controllers {
-		if c.State == "pending" || c.State == "approved" {
-			continue
-		}
-		f.Controllers = append(f.Controllers, upgrade.Controller{Name: resource.Last(c.Name), Version: c.Version,
-			Leader: resource.Last(c.Name) == st.Leader, Voter: c.Voter, Reachable: c.Reachable,
-			Lag: uint64(c.Lag), Clock: time.Duration(c.ClockOffsetMs * float64(time.Millisecond)), DiskFree: c.DiskFree})
-	}
-	backups, _, _, err := cli.List(s, op.ListBackups(), 0)
-	if err != nil {
-		return f, err
-	}
-	for _, b := range backups {
-		if b.VerifyTime.After(f.Backup) {
-			f.Backup = b.VerifyTime
-		}
-	}
-	nodes, _, _, err := cli.List(s, op.ListNodes(resource.Cluster("-", "-")), 0)
-	for _, n := range nodes {
-		if n.Agent.Version != "" {
-			f.Agents[n.Agent.Version]++
-		}
-	}
-	return f, err
+func readPlan(s *cli.Session, version string) (upgrade.UpgradePlan, json.RawMessage, error) {
+	return cli.Get(s, getUpgrade(version))
 }
 
 var planStates = map[string]string{
@@ -123,7 +82,7 @@ func planText(p upgrade.UpgradePlan, now time.Time) string {
 	}
 	fmt.Fprintln(&b)
 	for i, s := range p.Steps {
-		line("%d. %-5s %s", i+1, s.State, upgrade.NumberReleases(s.Title))
+		line("%d. %-5s %s", i+1, s.State, s.Title)
 		if s.State == upgrade.Done {
 			continue
 		}
@@ -167,11 +126,6 @@ func systemFinalize(a *cli.App) *cobra.Command {
 			send = cli.Send[api.UpgradePlan]
 		}
 		after, raw, err := send(s, op.FinalizeUpgrade(api.FinalizeUpgradeRequest{Reason: s.Reason}))
-		if fault.Is(err, fault.NotFound) {
-			return fault.New(fault.Refused, "controllers-behind",
-				"the upgrade cannot be finalized: the controller that answers runs the old release").
-				Do("csm system plan-upgrade")
-		}
 		if err != nil {
 			return err
 		}
