@@ -49,7 +49,7 @@ func (f *Fleet) GetTrustDomain(ctx context.Context, name string) (trust.TrustDom
 	}
 	if len(list) == 0 {
 		return trust.TrustDomain{}, fault.New(fault.NotFound, "no-trust-domain", "there is no trust domain %.200q", name).
-			Do("see `csm trust list`: each cluster has one of its name")
+			Do("see `csm cluster trust list`: each cluster has one of its name")
 	}
 	return list[0], nil
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/internal/spelling"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -38,7 +37,7 @@ func Main(root *cobra.Command) int {
 // Run runs a program made by Root and gives its exit code. Streams are those of Of(root).
 func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	g := Of(root)
-	root.SetArgs(spelling.Forward(root, args))
+	root.SetArgs(args)
 	root.SetIn(g.In)
 	g.typed = " " + strings.Join(args, " ") + " "
 	root.SetOut(g.Out)

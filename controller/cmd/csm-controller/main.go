@@ -9,7 +9,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/bootstrap"
 	"github.com/cassandra-security-manager/csm/controller/server/dev"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/internal/spelling"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
@@ -33,7 +32,6 @@ func root() *cobra.Command {
 		snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
 		bootstrap.Command(load),
 		cli.ConfigCommand(settings.DefaultConfig, options))
-	spelling.Keep(r)
 	return r
 }
 

@@ -139,5 +139,5 @@ func (s *api) pendingFor(ctx context.Context, tenant, node string) (joining.Join
 			Do("see `csm node join-request get %s`", resource.Last(last.Name))
 	}
 	return joining.JoinRequest{}, fault.New(fault.NotFound, "no-request", "there is no request to join as %s", node).
-		Do("see `csm request list`")
+		Do("see `csm node join-request list`")
 }

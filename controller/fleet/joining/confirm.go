@@ -194,6 +194,10 @@ func heldByAnother(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv
 	err := record.RaiseAlarm(a, "token-reused", t.node, "a join token for which another key waits came with a key from "+c.Peer)
 	refused := fault.New(fault.Refused, "token-held", "another key waits for a person's word on this join token").
 		Do("`csm request list` shows who; if this host lost its key, deny that request and make a new token with `csm cluster join-command`")
+	if a.InForce(state.Release13) { // the reply is stored
+		refused = refused.Do("`csm node join-request list` shows who; if this host lost its key, deny that request and make a new token " +
+			"with `csm cluster join-command`")
+	}
 	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, err
 }
 

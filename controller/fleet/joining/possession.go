@@ -192,7 +192,7 @@ func anchorInForce(a *state.Apply, c *clusterv1.JoinByPossession) (nodenames.Rul
 func errAnchorExpired(name string, end time.Time) error {
 	return fault.New(fault.Refused, "anchor-expired", "the registration of the anchor %.12s ended at %s",
 		resource.Last(name), end.Format(time.RFC3339)).
-		Do("register it again with `csm trust anchor-add`, or join by a token")
+		Do("register it again with `csm cluster trust add-anchor`, or join by a token")
 }
 
 func errLeafExpired(end time.Time) error {

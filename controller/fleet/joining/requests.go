@@ -120,7 +120,7 @@ func (r requestRow) errDenied() error {
 func (r requestRow) errPending(why []string) error {
 	return fault.New(fault.Unavailable, "approval-pending", "a person must approve this join (request %s): %s",
 		resource.Last(r.name), strings.Join(clipped(why, 4), "; ")).
-		Do("`csm request get %s`, then `csm node approve %s`; the agent asks again by itself", resource.Last(r.name),
+		Do("`csm node join-request get %s`, then `csm node approve %s`; the agent asks again by itself", resource.Last(r.name),
 			resource.Short(r.node))
 }
 
@@ -178,7 +178,13 @@ func queueRequest(a *state.Apply, x joinAttempt, held requestRow, why []string) 
 		return nil, err
 	}
 	a.Touch(state.Updated, r.name)
-	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(fault.From(r.errPending(why)))}, nil
+
+	refused := fault.From(r.errPending(why))
+	if !a.InForce(state.Release13) { // the reply is stored
+		refused = refused.Do("`csm request get %s`, then `csm node approve %s`; the agent asks again by itself", resource.Last(r.name),
+			resource.Short(r.node))
+	}
+	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, nil
 }
 
 // makeRoom deletes up to ten abandoned or old requests, and refuses a new one if the cluster's queue is full.
@@ -194,7 +200,7 @@ func makeRoom(a *state.Apply, cluster string, now int64) error {
 	}
 	if n >= maxPending {
 		return fault.New(fault.Exhausted, "queue-full", "%d joins of %s wait for a decision", n, resource.Short(cluster)).
-			Do("decide them: `csm request list`")
+			Do("decide them: `csm node join-request list`")
 	}
 	return nil
 }
@@ -238,7 +244,7 @@ func applyDecideJoinRequest(a *state.Apply, c *clusterv1.DecideJoinRequest) (*cl
 			e = fault.New(fault.Conflict, "request-decided", "this node has joined at %s: the rule covered it meanwhile",
 				state.Time(r.decided).Format(time.RFC3339))
 		}
-		return nil, e.Do("see `csm request get %s`; to undo an approval, remove the node: `csm node remove %s`",
+		return nil, e.Do("see `csm node join-request get %s`; to undo an approval, remove the node: `csm node remove %s`",
 			resource.Last(r.name), resource.Short(r.node))
 	}
 	to := requestDenied
@@ -254,7 +260,7 @@ func applyDecideJoinRequest(a *state.Apply, c *clusterv1.DecideJoinRequest) (*cl
 }
 
 func errNoRequest(name string) error {
-	return fault.New(fault.NotFound, "no-request", "there is no request %.200q", name).Do("see `csm request list`")
+	return fault.New(fault.NotFound, "no-request", "there is no request %.200q", name).Do("see `csm node join-request list`")
 }
 
 // GetJoinRequest reads one request.

@@ -131,8 +131,12 @@ func (r *run) noteReports(f facts) {
 		n, name, trouble := f.node(m.node), resource.Last(m.node), ""
 		switch phase := phaseOf(m, n); {
 		case m.Done && r.hasDrifted(m, n):
+			flag := "--out"
+			if f.isRelease13 { // the text is stored
+				flag = "--out-dir"
+			}
 			trouble = fmt.Sprintf("the TLS settings of %s were changed outside of the migration; if configuration management did it, "+
-				"give it the files of `csm migration plan --out` or stop it", name)
+				"give it the files of `csm migration plan %s` or stop it", name, flag)
 		case m.Done:
 		case r.hasNewPod(f, m):
 			m.Done, r.Progress = true, f.now.UnixMilli()

@@ -164,7 +164,7 @@ func refuseUselessEmergency(r row) []Reason {
 		why = "the anchors of the CA before are not ours, and stay in the truststores"
 	}
 	return []Reason{{Code: "nothing-withdrawn", Message: "an emergency must take trust away, and this takes none: " + why,
-		Remedy: "make an authority with a root of its own (`csm ca create`) and go to that; anchors of others: `csm trust anchor-remove`"}}
+		Remedy: "make an authority with a root of its own (`csm ca create`) and go to that; anchors of others: `csm cluster trust remove-anchor`"}}
 }
 
 // compromiseNotes returns notes for an operator who suspects that a CA key is compromised.

@@ -69,7 +69,7 @@ func WithdrawAnchors(a *state.Apply, trustDomain string, sums [][]byte) error {
 		return err
 	} else if !ok {
 		return fault.New(fault.NotFound, "no-trust-domain", "there is no trust domain %.200q", trustDomain).
-			Do("see `csm trust list`: each cluster has one of its name")
+			Do("see `csm cluster trust list`: each cluster has one of its name")
 	}
 	gone := 0
 	for _, sum := range sums {
@@ -146,7 +146,7 @@ func requireWithdrawn(a *state.Apply, trustDomain string, sum []byte) error {
 		return err
 	}
 	return fault.New(fault.NotFound, "no-anchor", "%.200s has no anchor %.64s of ours", trustDomain, record.HexText(sum)).
-		Do("see `csm trust get`; anchors that others placed are never taken out")
+		Do("see `csm cluster trust get`; anchors that others placed are never taken out")
 }
 
 func trustDomainOf(a *state.Apply, cluster string) (trustDomain string, err error) {

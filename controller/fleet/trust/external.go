@@ -102,7 +102,7 @@ func (a *Anchor) Read(der []byte) error {
 
 // NoAnchor returns the error for an external anchor that does not exist.
 func NoAnchor(name string) error {
-	return fault.New(fault.NotFound, "no-anchor", "there is no external anchor %.300q", name).Do("see `csm trust get`")
+	return fault.New(fault.NotFound, "no-anchor", "there is no external anchor %.300q", name).Do("see `csm cluster trust get`")
 }
 
 func applyAddExternalAnchor(a *state.Apply, c *clusterv1.AddExternalAnchor) (*clusterv1.Empty, error) {
@@ -126,7 +126,7 @@ func applyAddExternalAnchor(a *state.Apply, c *clusterv1.AddExternalAnchor) (*cl
 	case held >= maxAnchors:
 		return nil, fault.New(fault.Exhausted, "too-many-anchors", "%s has %d external anchors, at most %d are kept",
 			resource.Short(c.Cluster), held, maxAnchors).
-			Do("remove one that is no longer needed: `csm trust anchor-remove`")
+			Do("remove one that is no longer needed: `csm cluster trust remove-anchor`")
 	}
 	now := a.Now.UnixMilli()
 	if _, err := a.Exec(`INSERT INTO external_anchors (name, trust_domain, cluster, sha256, der, owner, reason, rule, expires_ms, creator, created_ms, revision)

@@ -78,7 +78,7 @@ func kindOf(name string) (Kind, error) {
 	if i := slices.IndexFunc(Kinds, func(k Kind) bool { return k.Name == name }); i >= 0 {
 		return Kinds[i], nil
 	}
-	return Kind{}, fault.New(fault.NotFound, "no-drill", "there is no drill %.40q", name).Do("`csm drill list` shows them")
+	return Kind{}, fault.New(fault.NotFound, "no-drill", "there is no drill %.40q", name).Do("`csm system drill list` shows them")
 }
 
 // Scenario says what one run does.

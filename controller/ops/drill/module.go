@@ -75,7 +75,7 @@ func (g Gates) ask(ctx context.Context, q state.Querier, now time.Time) error {
 	}
 	if r != nil && now.Before(r.CreateTime.Add(r.Scenario.ends())) {
 		return fault.New(fault.Refused, "drill-runs", "the drill %s runs since %s", r.ID, r.CreateTime.Format(time.RFC3339)).
-			Do("wait until it has ended, or abort it: `csm drill abort`")
+			Do("wait until it has ended, or abort it: `csm system drill abort`")
 	}
 	for _, gate := range g {
 		if err := gate(ctx, q, now); err != nil {
@@ -159,7 +159,7 @@ func finish(a *state.Apply, c *clusterv1.FinishDrill) (*clusterv1.Empty, error) 
 }
 
 func ended(r Run) error {
-	return fault.New(fault.Conflict, "drill-ended", "the drill %s has ended: %s", r.ID, r.State).Do("see `csm drill report %s`", r.ID)
+	return fault.New(fault.Conflict, "drill-ended", "the drill %s has ended: %s", r.ID, r.State).Do("see `csm system drill report %s`", r.ID)
 }
 
 func end(a *state.Apply, r Run, as string, report []byte) error {

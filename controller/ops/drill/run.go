@@ -63,7 +63,7 @@ func get(ctx context.Context, q state.Querier, id string) (Run, error) {
 	r, err := scan(q.QueryRowContext(ctx, columns+`WHERE id = ?`, id))
 	if found, err := state.Found(err); !found {
 		if err == nil {
-			err = fault.New(fault.NotFound, "no-run", "there is no run %.63q of a drill", id).Do("`csm drill list --runs` shows them")
+			err = fault.New(fault.NotFound, "no-run", "there is no run %.63q of a drill", id).Do("`csm system drill list --runs` shows them")
 		}
 		return r, err
 	}

@@ -70,7 +70,7 @@ runs:
         FINDINGS: ${{ inputs.fail-on-findings }}
       run: |
         dir=$(mktemp -d "$RUNNER_TEMP/csm.XXXXXX")
-        "$PROGRAM" pipeline run --trust-rule="$TRUST_RULE" --github-audience="$AUDIENCE" --dir="$dir" \
-          --certificate="$CERTIFICATE" --bundle="$BUNDLE" --ca="$CA" --template="$TEMPLATE" --validity="$VALIDITY" \
+        "$PROGRAM" pipeline run --trust-rule="$TRUST_RULE" --github-audience="$AUDIENCE" --out-dir="$dir" \
+          --certificate="$CERTIFICATE" --bundle="$BUNDLE" --ca="$CA" --template="$TEMPLATE" --ttl="$VALIDITY" \
           --allow-unrevocable="$UNREVOCABLE" --fail-on-expiry="$EXPIRY" --fail-on-findings="$FINDINGS"
         echo "dir=$dir" >>"$GITHUB_OUTPUT"

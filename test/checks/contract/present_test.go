@@ -4,11 +4,9 @@ package contract_test
 
 import (
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/spelling"
 	"github.com/cassandra-security-manager/csm/test/checks/contract"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 )
@@ -55,23 +53,13 @@ func TestNoFlagHidesAGlobalFlag(t *testing.T) {
 	}
 }
 
-// isEarlier reports whether a command is an earlier spelling, or a group that has only such.
-func isEarlier(c contract.Block) bool {
-	words := strings.Fields(c.Name)
-	return !slices.Equal(spelling.Present(words), words) || slices.Contains([]string{"csm emergency", "csm offline", "csm upgrade"}, c.Name)
-}
-
 func TestOneWordHasOneMeaning(t *testing.T) {
-	earlierFlags := map[string]bool{}
-	for _, f := range spelling.Flags {
-		earlierFlags[f.Command+" --"+f.Old] = true
-	}
 	check := func(parent, word string) {
-		if problem := judgeWord(parent, word); problem != "" && !earlierFlags[parent+" "+word] {
+		if problem := judgeWord(parent, word); problem != "" {
 			t.Errorf("%s %s: %s", parent, word, problem)
 		}
 	}
-	for _, c := range slices.DeleteFunc(presentCommands(t), isEarlier) {
+	for _, c := range presentCommands(t) {
 		if i := strings.LastIndex(c.Name, " "); i > 0 && !strings.Contains(c.Name, " completion") {
 			check(c.Name[:i], c.Name[i+1:])
 		}

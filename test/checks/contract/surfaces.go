@@ -17,7 +17,7 @@ func (s Surface) Compare(was, now []Block) []Finding { return sorted(s.compare(w
 // Surfaces are all kinds of promises.
 var Surfaces = []Surface{
 	{"commands.txt", "commands of csm, csm-agent and csm-controller, with their flags",
-		"Add the old spelling of a command or flag to internal/spelling/table.go. Give a new flag a default instead of requiring it.",
+		"Keep the name of a command or flag. Give a new flag a default instead of requiring it.",
 		compareCommands},
 	{"exitcodes.txt", "exit codes, and the HTTP and gRPC status of each class of errors",
 		"Scripts branch on these numbers. Add a new class of errors instead of renumbering one.",

@@ -82,14 +82,14 @@ func (c command) checkComplete(called *cobra.Command, args []string) error {
 }
 
 // reasonOptional are the commands whose examples all give a reason although they need none.
-var reasonOptional = []string{"approval waive", "job cancel", "key recovery replace", "node cycle-links", "policy set",
-	"request approve", "template set", "vault rewrap"}
+var reasonOptional = []string{"approval waive", "certificate policy set", "certificate template set", "job abort", "key recovery replace",
+	"key vault rewrap", "node cycle-links", "node join-request approve"}
 
 // needsReason asks the command's examples, because cobra cannot require a global flag for only some commands.
 func needsReason(called *cobra.Command) (needed bool) {
 	isCalled := func(words []string) bool {
 		found, _, _ := called.Root().Find(words)
-		return found.Short == called.Short // all spellings of a command have the same summary
+		return found == called
 	}
 	if slices.ContainsFunc(reasonOptional, func(name string) bool { return isCalled(strings.Fields(name)) }) {
 		return false

@@ -24,7 +24,7 @@ var refusalRemedies = []string{
 	"gone for good: `csm system remove %s`",
 	"remove the old one first: `csm system remove %s`",
 	"used the token: `csm system remove %s`",
-	"list them: `csm system join-token list`",
+	"`csm request get %s`, then",
 }
 
 // replicated holds the texts that released controllers write into the replicated state, and that therefore cannot change.

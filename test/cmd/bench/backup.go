@@ -70,7 +70,7 @@ func (b *bench) largeState(ctx context.Context, whole bool) error {
 		return err
 	}
 	began = time.Now()
-	if out, err := c.Command(ctx, "snapshot", "restore", location, "--recovery-share", p.Recovery()); err != nil {
+	if out, err := c.Command(ctx, "backup", "restore", location, "--recovery-share", p.Recovery()); err != nil {
 		return fmt.Errorf("restore: %w: %s", err, out)
 	}
 	took := time.Since(began).Seconds()

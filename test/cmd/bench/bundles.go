@@ -56,7 +56,7 @@ func prepareBundles(ctx context.Context, s *appring.System) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.CSM(ctx, "app", "register", "orders")
+	_, err = s.CSM(ctx, "app", "create", "orders")
 	return errors.Join(err, s.AsSuperuser(ctx, setup+`CREATE ROLE orders
 		GRANT SELECT ON KEYSPACE shop TO orders
 		GRANT AUTHORIZE ON ROLE orders TO csm`))

@@ -36,7 +36,7 @@ func (d *demo) bundle(ctx context.Context) (err error) {
 		return err
 	}
 	path := filepath.Join(d.dir, "shop.zip")
-	if _, err := d.must(ctx, "csm", "app", "register", "shop"); err != nil {
+	if _, err := d.must(ctx, "csm", "app", "create", "shop"); err != nil {
 		return err
 	}
 	if _, err := d.must(ctx, "csm", "bundle", "create", "shop", "-c", clusterShort, "--out", path, "--allow-unrevocable"); err != nil {

@@ -46,7 +46,7 @@ func startControllers(ctx context.Context, d *demo) (string, error) {
 func (d *demo) JoinToken(ctx context.Context) (string, error) {
 	made, err := mustJSON[struct {
 		Token string `json:"token"`
-	}](ctx, d, "csm", "system", "join-token")
+	}](ctx, d, "csm", "system", "join-command")
 	return made.Token, err
 }
 

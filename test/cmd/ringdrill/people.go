@@ -39,7 +39,7 @@ func openWeb(ctx context.Context, d *demo) (string, error) {
 // developer shows a login that gets certificates for one application and nothing else.
 func (d *demo) developer(ctx context.Context) error {
 	err := d.script(ctx, "user create dana --no-password", "access grant developer dana -T default",
-		"app register orders --owner dana --dns orders.demo.example --ca "+authorityShort)
+		"app create orders --owner dana --dns orders.demo.example --ca "+authorityShort)
 	if err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func prepare(t *testing.T, release ring.Release, certificates bool) *reader {
 // handToAlice follows the guide, and gives Alice's shell an API key.
 func (r *reader) handToAlice() {
 	r.typed(r.block("Hand it to a developer", "sh"), "yes", 0)
-	key, err := r.CSM(r.t.Context(), "apikey", "create", "laptop", "--user", "alice")
+	key, err := r.CSM(r.t.Context(), "user", "apikey", "create", "laptop", "--user", "alice")
 	r.must(err)
 	r.alice = r.admin
 	r.alice.Env = []string{"CSM_CONFIG=" + filepath.Join(r.Dir, "alice.yaml"), "CSM_API_KEY=" + strings.TrimSpace(key)}

@@ -147,7 +147,7 @@ func TestTheAuditGuide(t *testing.T) {
 	a.prints("sed 5d audit.jsonl | csm audit verify -", 10, "removed")
 
 	first := a.Controllers[0]
-	_, err = first.Command(t.Context(), "snapshot", "restore", backup, "--recovery-share", a.Recovery())
+	_, err = first.Command(t.Context(), "backup", "restore", backup, "--recovery-share", a.Recovery())
 	a.must(err)
 	a.must(first.Start())
 	a.must(a.Wait(t.Context(), 1))

@@ -141,7 +141,7 @@ func TestEveryAgentsNextRenewalWorksAfterARestore(t *testing.T) {
 	for range 2 {
 		w.wipe(w.Controllers...)
 		first := w.Controllers[1]
-		if out, err := first.Command(t.Context(), "snapshot", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
+		if out, err := first.Command(t.Context(), "backup", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		w.must(first.Start())

@@ -98,12 +98,12 @@ func TestAllFoldersAreLostAndTheSystemComesBackFromABackup(t *testing.T) {
 	first := w.Controllers[2] // another one than wrote the backup, and than made the system
 	wrong := filepath.Join(t.TempDir(), "wrong.key")
 	w.must(os.WriteFile(wrong, []byte("csm-recovery-1:AAAA"), 0o600))
-	if out, err := first.Command(ctx, "snapshot", "restore", b.Location, "--recovery-share", wrong); err == nil {
+	if out, err := first.Command(ctx, "backup", "restore", b.Location, "--recovery-share", wrong); err == nil {
 		t.Fatalf("a wrong share restored: %s", out)
 	}
-	w.killed(first, "snapshot", "restore", b.Location, "--recovery-share", w.Recovery())
+	w.killed(first, "backup", "restore", b.Location, "--recovery-share", w.Recovery())
 	// A kill after the last step leaves a whole controller; before it, the same command begins again.
-	if out, err := first.Command(ctx, "snapshot", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil &&
+	if out, err := first.Command(ctx, "backup", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil &&
 		!strings.Contains(out, "already holds a controller") {
 		t.Fatalf("restore: %v\n%s", err, out)
 	}

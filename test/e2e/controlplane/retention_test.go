@@ -106,7 +106,7 @@ func TestAnArchiveJobResumesOnAnotherControllerAfterAKill(t *testing.T) {
 	i := slices.IndexFunc(w.Controllers, func(c *controllers.Controller) bool { return c != leader })
 	paused, awake := w.Controllers[i], slices.Delete(slices.Clone(w.Controllers), i, i+1)
 	w.must(paused.Signal(syscall.SIGSTOP))
-	name, stderr, err := w.tryCSM(awake, "retention", "run", "--older-than", "1ms", "-o", "name")
+	name, stderr, err := w.tryCSM(awake, "audit", "retention", "run", "--older-than", "1ms", "-o", "name")
 	if name = strings.TrimSpace(name); err != nil {
 		t.Fatal(err, stderr)
 	}
@@ -142,15 +142,15 @@ func TestTheArchiveIsRepairedFromPeersAndRestoredFromABackup(t *testing.T) {
 	t.Parallel()
 	w, _ := copies(t, "")
 	w.fillAuditLog()
-	w.csm("retention", "set", "--keep-certificates", "2y", "--keep-audit", "7y", "--yes")
-	w.csm("retention", "hold", "place", "case-14", "--reason", "preservation notice")
-	w.csm("retention", "run", "--older-than", "1ms", "--wait")
+	w.csm("audit", "retention", "update", "--keep-certificates", "2y", "--keep-audit", "7y", "--yes")
+	w.csm("audit", "retention", "hold", "create", "case-14", "--reason", "preservation notice")
+	w.csm("audit", "retention", "run", "--older-than", "1ms", "--wait")
 	if _, stderr, err := w.tryCSM(w.Controllers, "key", "shred", "default", "--reason", "test", "--dry-run"); err == nil ||
 		!strings.Contains(stderr, "legal hold case-14") {
 		t.Errorf("shredding under a hold: %v\n%s", err, stderr)
 	}
 	files, first := map[string]string{}, w.Controllers[0]
-	for name := range strings.FieldsSeq(w.csm("retention", "segments", "-o", "name")) {
+	for name := range strings.FieldsSeq(w.csm("audit", "retention", "segments", "-o", "name")) {
 		content, err := os.ReadFile(segmentFile(first, name))
 		w.must(err)
 		files[name] = string(content)
@@ -165,7 +165,7 @@ func TestTheArchiveIsRepairedFromPeersAndRestoredFromABackup(t *testing.T) {
 
 	b := w.backup(first)
 	w.wipe(w.Controllers...)
-	if out, err := first.Command(t.Context(), "snapshot", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
+	if out, err := first.Command(t.Context(), "backup", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
 		t.Fatalf("restore: %v\n%s", err, out)
 	}
 	w.must(first.Start())

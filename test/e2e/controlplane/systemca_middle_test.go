@@ -93,7 +93,7 @@ func TestARotationOfTheSystemCAGoesOnWhateverBecomesOfItsControllers(t *testing.
 	b := w.backup(w.Controllers[0])
 	w.wipe(w.Controllers...)
 	first := w.Controllers[1]
-	if out, err := first.Command(ctx, "snapshot", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
+	if out, err := first.Command(ctx, "backup", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	w.must(first.Start())
@@ -133,7 +133,7 @@ func TestABackupOfAnEarlierPhaseStrandsNoAgent(t *testing.T) {
 
 	w.wipe(w.Controllers...)
 	first := w.Controllers[2]
-	if out, err := first.Command(ctx, "snapshot", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
+	if out, err := first.Command(ctx, "backup", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	w.must(first.Start())

@@ -86,7 +86,7 @@ func TestTheTemplatesAndPoliciesOfTheDocumentWork(t *testing.T) {
 		t.Errorf("issued for %s", s)
 	}
 
-	if out := csm(0, "policy", "test", "names"); !strings.Contains(out, "billing") || !strings.Contains(out, "1 allowed, 0 refused") {
+	if out := csm(0, "certificate", "policy", "test", "names"); !strings.Contains(out, "billing") || !strings.Contains(out, "1 allowed, 0 refused") {
 		t.Error(out)
 	}
 	h := w.host("n1")
@@ -99,7 +99,7 @@ func TestTheTemplatesAndPoliciesOfTheDocumentWork(t *testing.T) {
 	// The template of the document leaves out the second signature: an agent installs that on the word of the controller alone.
 	verify := []string{"certificate", "verify", filepath.Join(dir, "leaf"), "--chain", filepath.Join(dir, "chain"),
 		"--trust", filepath.Join(dir, "root")}
-	for name, args := range map[string][]string{"leaf": {"certificate", "show", h.installed().Stores[0].LeafSha256},
+	for name, args := range map[string][]string{"leaf": {"certificate", "inspect", h.installed().Stores[0].LeafSha256},
 		"chain": {"ca", "chain", "root"}, "root": {"ca", "chain", "root", "--anchors"}} {
 		w.must(os.WriteFile(filepath.Join(dir, name), []byte(csm(0, args...)), 0o600))
 	}
@@ -110,18 +110,19 @@ func TestTheTemplatesAndPoliciesOfTheDocumentWork(t *testing.T) {
 
 	// A policy that stops the renewals of nodes is refused, and a test names the rule.
 	w.must(os.WriteFile(file, []byte("rules:\n  - name: nobody\n    message: nothing is issued\n    deny: 'true'\n"), 0o600))
-	if out := csm(3, "policy", "set", "closed", "-f", file); !strings.Contains(out, "prod/n1: nothing is issued") {
+	if out := csm(3, "certificate", "policy", "set", "closed", "-f", file); !strings.Contains(out, "prod/n1: nothing is issued") {
 		t.Error(out)
 	}
-	if out := csm(10, "policy", "test", "closed", "-f", file); !strings.Contains(out, "closed/nobody") ||
+	if out := csm(10, "certificate", "policy", "test", "closed", "-f", file); !strings.Contains(out, "closed/nobody") ||
 		!strings.Contains(out, "0 allowed, ") {
 		t.Error(out)
 	}
-	if out := csm(10, "policy", "diff", "names", "-f", file); !strings.Contains(out, "-description: Names and keys of applications") {
+	if out := csm(10, "certificate", "policy", "diff", "names", "-f", file); !strings.Contains(out, "-description: Names and keys of applications") {
 		t.Error(out)
 	}
 	w.must(os.WriteFile(file, []byte("rules:\n  - name: a\n    message: b\n    deny: names.hosts.size() > 1\n"), 0o600))
-	if out := csm(2, "policy", "set", "closed", "-f", file); !strings.Contains(out, "rule.yaml:4: rules[0].deny: undefined field 'hosts'") {
+	if out := csm(2, "certificate", "policy", "set", "closed", "-f", file); !strings.Contains(out,
+		"rule.yaml:4: rules[0].deny: undefined field 'hosts'") {
 		t.Error(out)
 	}
 }

@@ -58,7 +58,7 @@ type accessRequest struct{ Name, LoginRole, Bundle, Reason string }
 func (h harness) temporaryAccess(duration, reason string) (accessRequest, *gocql.Session) {
 	h.t.Helper()
 	file := filepath.Join(h.t.TempDir(), "access.zip")
-	request := []string{"db", "access", "request", "--role", "shop_reader", "--for", duration, "--reason", reason, "--out", file}
+	request := []string{"db", "access", "request", "--role", "shop_reader", "--ttl", duration, "--reason", reason, "--out", file}
 	h.approve(h.exits(running, request...))
 	h.csm(request...)
 
@@ -90,7 +90,7 @@ func (h harness) temporaryAccess(duration, reason string) (accessRequest, *gocql
 func expires(h harness) {
 	h.contains(h.exits(refused, "db", "access", "request", "--role", "cassandra", "--reason", "test"), "superuser")
 	h.contains(h.exits(refused, "db", "access", "request", "--role", "Shop_reader", "--reason", "test"), "does not exist")
-	h.exits(invalid, "db", "access", "request", "--role", "shop_reader", "--for", "25h", "--reason", "test")
+	h.exits(invalid, "db", "access", "request", "--role", "shop_reader", "--ttl", "25h", "--reason", "test")
 	r, session := h.temporaryAccess("45s", "incident")
 	h.await(r.LoginRole, is("ended"))
 	h.isRefused(session)

@@ -156,7 +156,7 @@ type role struct {
 func (h harness) await(name string, want func(role) bool) (r role) {
 	h.t.Helper()
 	h.eventually(func() error {
-		out, err := h.CSM(h.t.Context(), "db", "role", name, "-o", "json")
+		out, err := h.CSM(h.t.Context(), "db", "roles", name, "-o", "json")
 		r = role{}
 		if err := errors.Join(err, json.Unmarshal([]byte(out), &r)); err != nil || want(r) {
 			return err

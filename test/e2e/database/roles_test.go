@@ -79,7 +79,7 @@ func appliesOnce(h harness, file string) {
 func undoesDrift(h harness) {
 	h.cql("GRANT MODIFY ON TABLE shop.orders TO shop_reader", "DROP ROLE shop")
 	h.contains(h.exits(differs, "db", "check"), "roles changed outside CSM: 2")
-	h.contains(h.csm("db", "role", "shop_reader"), `REVOKE MODIFY ON TABLE "shop"."orders" FROM 'shop_reader'`)
+	h.contains(h.csm("db", "roles", "shop_reader"), `REVOKE MODIFY ON TABLE "shop"."orders" FROM 'shop_reader'`)
 	h.contains(h.exits(differs, "db", "plan"), "changed outside CSM: shop", "ADD IDENTITY 'spiffe://example.net/shop'")
 	h.csm("db", "apply", "--yes")
 	h.csm("db", "check")

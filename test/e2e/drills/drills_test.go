@@ -99,12 +99,12 @@ var planned = regexp.MustCompile(`(?m)^plan ([0-9a-f]{16})`)
 // drill looks at the plan, then runs it.
 func (w *world) drill(args ...string) (out string, code int) {
 	w.t.Helper()
-	out, code = w.csm(append([]string{"drill", "run", "--dry-run"}, args...)...)
+	out, code = w.csm(append([]string{"system", "drill", "run", "--dry-run"}, args...)...)
 	m := planned.FindStringSubmatch(out)
 	if code != 0 || m == nil {
 		w.t.Fatalf("the plan of %v: exit code %d\n%s", args, code, out)
 	}
-	return w.csm(append([]string{"drill", "run", "--plan", m[1], "--reason", "test"}, args...)...)
+	return w.csm(append([]string{"system", "drill", "run", "--plan", m[1], "--reason", "test"}, args...)...)
 }
 
 type run struct {
@@ -123,7 +123,7 @@ type run struct {
 
 func (w *world) last() (r run) {
 	w.t.Helper()
-	out, code := w.csm("drill", "report", "-o", "json")
+	out, code := w.csm("system", "drill", "report", "-o", "json")
 	if err := json.Unmarshal([]byte(out), &r); err != nil || code != 0 {
 		w.t.Fatalf("%v: %s", err, out)
 	}
@@ -225,7 +225,7 @@ func TestDrills(t *testing.T) {
 }
 
 func (w *world) withoutBackup() {
-	w.refused(3, "there is no verified backup", "drill", "run", "leader-lost", "--dry-run")
+	w.refused(3, "there is no verified backup", "system", "drill", "run", "leader-lost", "--dry-run")
 	w.backup()
 }
 
@@ -251,21 +251,21 @@ func (w *world) restored() {
 }
 
 func (w *world) oldPlan() {
-	w.refused(6, "not what would be done now", "drill", "run", "leader-lost", "--plan", "0123456789abcdef", "--reason", "test")
-	out, _ := w.csm("drill", "run", "leader-lost", "--dry-run")
+	w.refused(6, "not what would be done now", "system", "drill", "run", "leader-lost", "--plan", "0123456789abcdef", "--reason", "test")
+	out, _ := w.csm("system", "drill", "run", "leader-lost", "--dry-run")
 	m := planned.FindStringSubmatch(out)
 	if m == nil {
 		w.t.Fatal(out)
 	}
-	w.refused(6, "not what would be done now", "drill", "run", "region-cut-off", "--region", "us-east", "--plan", m[1], "--reason", "test")
-	w.refused(3, "needs the hash of its plan", "drill", "run", "leader-lost", "--yes", "--reason", "test")
-	w.refused(4, "there is no controller in region nowhere", "drill", "run", "region-cut-off", "--region", "nowhere", "--dry-run")
-	w.refused(2, "let it last from 1s", "drill", "run", "leader-lost", "--for", "1h", "--dry-run")
+	w.refused(6, "not what would be done now", "system", "drill", "run", "region-cut-off", "--region", "us-east", "--plan", m[1], "--reason", "test")
+	w.refused(3, "needs the hash of its plan", "system", "drill", "run", "leader-lost", "--yes", "--reason", "test")
+	w.refused(4, "there is no controller in region nowhere", "system", "drill", "run", "region-cut-off", "--region", "nowhere", "--dry-run")
+	w.refused(2, "let it last from 1s", "system", "drill", "run", "leader-lost", "--for", "1h", "--dry-run")
 }
 
 func (w *world) aborted() {
 	r := w.begins("region-cut-off", "--region", "us-east", "--for", "50s")
-	w.refused(3, "the drill "+r.UID+" runs", "drill", "run", "leader-lost", "--dry-run")
+	w.refused(3, "the drill "+r.UID+" runs", "system", "drill", "run", "leader-lost", "--dry-run")
 	away := w.Controllers[1]
 	// The first read waits 3 s if the cut came between acknowledging a write and applying it.
 	if !w.answers(away, http.MethodGet, "/v1/system/controllers", 15*time.Second) {
@@ -275,7 +275,7 @@ func (w *world) aborted() {
 		w.t.Error("a region that is cut off writes")
 	}
 	began := time.Now()
-	w.refused(0, "aborted by", "drill", "abort", "--reason", "enough", "--wait")
+	w.refused(0, "aborted by", "system", "drill", "abort", "--reason", "enough", "--wait")
 	w.writes(w.Controllers[1], 5*time.Second)
 	if r = w.last(); r.State != "aborted" || time.Since(began) > 15*time.Second {
 		w.t.Errorf("after %s: %+v", time.Since(began), r)
@@ -308,7 +308,7 @@ func (w *world) killed() {
 	if r = w.ends(30 * time.Second); r.State != "interrupted" {
 		w.t.Errorf("%+v", r)
 	}
-	w.refused(3, r.Coordinator+" does not answer", "drill", "run", "leader-lost", "--dry-run")
+	w.refused(3, r.Coordinator+" does not answer", "system", "drill", "run", "leader-lost", "--dry-run")
 }
 
 func (w *world) rotating() {
@@ -320,7 +320,7 @@ func (w *world) rotating() {
 	if out, code := w.csm("rotation", "start", "--system", "--plan", m[1], "--reason", "test"); code != 0 {
 		w.t.Fatal(out)
 	}
-	w.refused(3, "of the system CA has not ended", "drill", "run", "leader-lost", "--dry-run")
+	w.refused(3, "of the system CA has not ended", "system", "drill", "run", "leader-lost", "--dry-run")
 }
 
 func TestOneControllerIsNotDrilled(t *testing.T) {
@@ -328,7 +328,7 @@ func TestOneControllerIsNotDrilled(t *testing.T) {
 	w := start(t, "eu-west")
 	w.backup()
 	for _, args := range [][]string{{"leader-lost"}, {"region-cut-off", "--region", "eu-west"}} {
-		w.refused(3, "one controller that votes", append([]string{"drill", "run", "--dry-run"}, args...)...)
+		w.refused(3, "one controller that votes", append([]string{"system", "drill", "run", "--dry-run"}, args...)...)
 	}
 }
 
@@ -344,7 +344,7 @@ func TestATokenIsLostAndItsCAsSignByAnother(t *testing.T) {
 	w := startWith(t, fmt.Sprintf("hsm: {tokens: [{name: rack, module: %s, label: %s, pin: \"file:%s\", environment: [%s]}]}\n",
 		rudehsm.Build(t), token.Label, pin, strings.Join(token.Env, ", ")), regions...)
 	w.backup()
-	w.refused(4, "there is no HSM token", "drill", "run", "hsm-token-lost", "--token", "csm1.other", "--dry-run")
+	w.refused(4, "there is no HSM token", "system", "drill", "run", "hsm-token-lost", "--token", "csm1.other", "--dry-run")
 	if out, code := w.csm("ca", "create", "prod", "--region", "eu-west", "--key", "hsm"); code != 0 {
 		t.Fatal(out)
 	}

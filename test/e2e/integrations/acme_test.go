@@ -192,7 +192,7 @@ func (s *acmeSystem) certbot(t *testing.T) {
 }
 
 func (s *acmeSystem) lego(t *testing.T) {
-	s.csm(t, "app register orders --dns orders.apps.test")
+	s.csm(t, "app create orders --dns orders.apps.test")
 	d, home := s.directory(t, "lego", "", "--app orders"), t.TempDir()
 	lego := func(command string) {
 		t.Helper()

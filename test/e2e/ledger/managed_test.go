@@ -82,7 +82,7 @@ func TestTheLedgerOnARingThatCSMManages(t *testing.T) {
 	tier.Full(t)
 	s := newManagedSite(t)
 	s.await("ledger-login-refused")
-	cql, err := s.system.CSM(t.Context(), "ledger", "schema")
+	cql, err := s.system.CSM(t.Context(), "system", "ledger", "schema")
 	must(t, err)
 	must(t, s.system.Superuser(t.Context(), strings.Split(strings.TrimSpace(cql), "\n")...))
 	s.awaitConnected()

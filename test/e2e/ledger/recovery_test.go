@@ -36,7 +36,7 @@ func (s *site) restore(backup string) {
 	c := s.Controllers[0]
 	c.Kill()
 	must(s.t, os.RemoveAll(c.Data()))
-	_, err := c.Command(s.t.Context(), "snapshot", "restore", backup, "--recovery-share", s.Recovery())
+	_, err := c.Command(s.t.Context(), "backup", "restore", backup, "--recovery-share", s.Recovery())
 	must(s.t, err)
 	must(s.t, c.Start())
 	must(s.t, s.Wait(s.t.Context(), 1))

@@ -18,9 +18,9 @@ func TestTodayReadsTheTablesThatAReleaseWrote(t *testing.T) {
 	s.issueMany(5)
 	s.fillAuditBlock()
 	s.awaitConnected()
-	s.prints("csm ledger migrate --to cassandra --yes --wait", 0, "succeeded")
+	s.prints("csm system ledger migrate --to cassandra --yes --wait", 0, "succeeded")
 	s.await("empty")
-	s.prints("csm retention segments -o wide", 0, "audit", "cassandra")
+	s.prints("csm audit retention segments -o wide", 0, "audit", "cassandra")
 
 	c := s.Controllers[0]
 	must(t, c.Stop(t.Context()))
@@ -32,6 +32,6 @@ func TestTodayReadsTheTablesThatAReleaseWrote(t *testing.T) {
 	s.issueMany(5)
 	s.await("empty")
 	s.findAll()
-	s.prints("csm ledger verify --wait", 0)
+	s.prints("csm system ledger verify --wait", 0)
 	s.prints("csm audit export > audit.jsonl && csm audit verify audit.jsonl && grep -c app1.ledger.example audit.jsonl", 0)
 }

@@ -145,7 +145,7 @@ func TestAnApplicationIsSetUpOnce(t *testing.T) {
 	s.must(err)
 	defer session.Close()
 
-	s.must(s.Control(s.ctx, "back"))
+	s.must(s.Control(s.ctx, "rollback"))
 	s.waitsFor("tls-client")
 	s.must(s.Control(s.ctx, "resume", "--allow-client", "all"))
 	s.until(plainring.State("rolled-back"))

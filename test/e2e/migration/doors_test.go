@@ -63,7 +63,7 @@ func TestDoorsCloseUnderLoadAndReopen(t *testing.T) {
 	s.allAnswer("the CQL port", s.certificateOf("node"), refused)
 	s.replacePeerCA()
 
-	s.must(s.Control(s.ctx, "back"))
+	s.must(s.Control(s.ctx, "rollback"))
 	s.until(plainring.State("rolled-back"))
 	s.allAnswer("an application", &client.Certificates[0], accepted)
 	if r := load.Stop(); r.Sent == 0 || r.Failed > 0 {

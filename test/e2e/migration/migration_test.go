@@ -113,7 +113,7 @@ func TestARingGoesToMutualTLSAndBack(t *testing.T) {
 
 			app, err := s.Driver(s.clientTLS()).CreateSession()
 			s.must(err)
-			s.must(s.Control(s.ctx, "back"))
+			s.must(s.Control(s.ctx, "rollback"))
 			t.Log(s.waitsFor("tls-client"))
 			app.Close()
 			s.until(plainring.State("rolled-back"))

@@ -162,7 +162,7 @@ func (p production) narrow() {
 
 // revoke relies on --wait, which ends only when the node can no longer read the bundle's role.
 func (p production) revoke() {
-	p.succeeds("app register shop")
+	p.succeeds("app create shop")
 	p.succeeds("bundle create shop --out shop.zip --timeout 3m")
 	p.succeeds("bundle revoke shop-shop --reason leaked --yes --wait --timeout 3m")
 }

@@ -70,7 +70,7 @@ func TestARunOfTheReleaseContinuesAndIsUndone(t *testing.T) {
 		t.Errorf("restarts of Cassandra: got %d, want 6, as without the upgrade", got)
 	}
 
-	s.must(s.Control(s.ctx, "back"))
+	s.must(s.Control(s.ctx, "rollback"))
 	s.waitsFor("tls-client")
 	s.must(load.MoveTo(atOne(s.Driver(nil))))
 	s.until(plainring.State("rolled-back"))

@@ -81,7 +81,7 @@ func TestALostPasswordAndTheWayBack(t *testing.T) {
 			if s.secured(); len(s.Restarts()) != 2 {
 				t.Errorf("%d restarts; want 2", len(s.Restarts()))
 			}
-			s.must(s.Control(s.ctx, "back"))
+			s.must(s.Control(s.ctx, "rollback"))
 			s.until(plainring.State("rolled-back"))
 			s.must(plainring.Exec(s.Driver(nil), writeOrder))
 		})
@@ -155,7 +155,7 @@ func (s system) restore(backup string) {
 	c := s.Plane.Controllers[0]
 	c.Kill()
 	s.must(os.RemoveAll(c.Data()))
-	_, err := c.Command(s.ctx, "snapshot", "restore", backup, "--recovery-share", s.Plane.Recovery())
+	_, err := c.Command(s.ctx, "backup", "restore", backup, "--recovery-share", s.Plane.Recovery())
 	s.must(errors.Join(err, c.Start(), s.Plane.Ready(s.ctx)))
 	s.must(controllers.Eventually(s.ctx, 3*time.Minute, func() error {
 		return s.Plane.API.Do(s.ctx, http.MethodPost, "/v1/system/restore:resume", nil, nil)

@@ -161,7 +161,8 @@ func (g *gatewayStory) writeBundle() {
 func (g *gatewayStory) runStandalone() *process.Process {
 	g.csm("user", "create", "gateway", "--no-password")
 	g.csm("access", "grant", "operator", "gateway", "-c", "prod")
-	key := regexp.MustCompile(`csmk_\S+`).FindString(g.csm("apikey", "create", "gateway", "--user", "gateway", "--permission", "gateway:serve"))
+	key := regexp.MustCompile(`csmk_\S+`).FindString(g.csm("user", "apikey", "create", "gateway", "--user", "gateway", "--permission",
+		"gateway:serve"))
 	p, err := process.Start(process.Spec{Name: "gateway", Path: filepath.Join(g.bin, "csm"), Log: filepath.Join(g.dir, "gateway.log"),
 		Env: []string{"HOME=" + g.t.TempDir(), "CSM_API_KEY=" + key}, Args: []string{"gateway", "run", "prod/main", "--bind", "127.0.0.1",
 			"--server", g.p.Controllers[0].Address(9640), "--ca-pin", g.p.API.Pin}})

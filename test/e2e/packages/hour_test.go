@@ -202,7 +202,7 @@ func (h *hour) configured(n int, more string) {
 // admit lets a controller join by the lines that `csm system join-command` prints.
 func (h *hour) admit(n int) {
 	h.t.Helper()
-	lines, _, _ := strings.Cut(h.csm(fmt.Sprintf("system join-token --controller csm%d 2>/dev/null", n)), "# then here")
+	lines, _, _ := strings.Cut(h.csm(fmt.Sprintf("system join-command --controller csm%d 2>/dev/null", n)), "# then here")
 	s := h.hosts[n]
 	s.write("/root/join.sh", "set -eu\n"+lines, 0o700)
 	h.joins++
@@ -244,7 +244,7 @@ func (h *hour) join() {
 		h.members = append(h.members, n)
 	}
 	h.hosts[1].write("/root/corporate-root.pem", string(certificate.EncodePEM(h.ca.Root())), 0o644)
-	h.csm("trust anchor-add prod-eu --file /root/corporate-root.pem --owner 'PKI team' --reason 'ring of today' --expires 720h")
+	h.csm("cluster trust add-anchor prod-eu --file /root/corporate-root.pem --owner 'PKI team' --reason 'ring of today' --until 720h")
 	h.paste(4, "cluster join-command prod-eu/n4 --method possession --mode manage")
 	h.hosts[1].until("csm node list --pending", has("n4"))
 	h.csm("node approve prod-eu/n4 --yes")
@@ -345,7 +345,7 @@ func (h *hour) costNothing() {
 func (h *hour) remove() {
 	h.hosts[4].do("nodetool decommission && systemctl stop csm-agent cassandra")
 	h.planned("node remove prod-eu/n4 --reason decommissioned")
-	h.planned("node forget prod-eu/n4 --reason decommissioned")
+	h.planned("node delete prod-eu/n4 --reason decommissioned")
 	h.members = []int{1, 2, 3}
 	if out := h.csm("node list -c prod-eu"); strings.Contains(out, "n4") {
 		h.t.Errorf("n4 is listed still:\n%s", out)

@@ -25,11 +25,11 @@ func TestPushedNodesTakePartInRolloutsAndRotationsAndSurviveCuts(t *testing.T) {
 // This test starts no Cassandra.
 func TestPushesRecoverFromLostConnectionsLeadersAndState(t *testing.T) {
 	s := pushedSite(t, "eu-west", "us-east", "ap-south")
-	s.csm("push", "run", "--stay", "1h", "--wait")
+	s.csm("node", "push", "run", "--stay", "1h", "--wait")
 	s.step("sshd is killed", func(s *site) { s.reconnects(s.servers[0].Cut) })
 	s.step("the network goes silent", silentNetwork)
 	s.step("the leader is killed", killedLeader)
-	s.csm("push", "run", "--wait")
+	s.csm("node", "push", "run", "--wait")
 	s.untilGone()
 	s.step("a rollout starts the agents, and its end stops them", waitingRollout)
 	s.step("a host that lost its state joins again", lostState)
@@ -41,7 +41,7 @@ func pushedSite(t *testing.T, regions ...string) *site {
 	s := newSite(t, regions...)
 	s.grant(s.setup("--user", sshd.User, "--upload-dir", s.uploads))
 	s.addWithKeys()
-	s.csm("push", "run", "--wait")
+	s.csm("node", "push", "run", "--wait")
 	return s
 }
 
@@ -58,10 +58,10 @@ func rollout(s *site) {
 func rotation(s *site) {
 	before := []string{s.provenLeaf("n1"), s.provenLeaf("n2")}
 	s.csm("ca", "create", "next", "--region", "eu-west")
-	s.csm("push", "run", "--stay", "1h", "--wait")
+	s.csm("node", "push", "run", "--stay", "1h", "--wait")
 	hash := s.planned("rotation", "plan", "--to", "next")
 	s.csm("rotation", "start", "--to", "next", "--plan", hash, "--bake", "0s", "--reason", "test")
-	s.csm("push", "run") // from here on, only the rotation keeps the agents running
+	s.csm("node", "push", "run") // from here on, only the rotation keeps the agents running
 	s.csm("rotation", "status", "--wait")
 	hash = s.planned("rotation", "retire", "--except", "links", "--dry-run")
 	s.csm("rotation", "retire", "--except", "links", "--plan", hash, "--reason", "test", "--wait")
@@ -121,8 +121,8 @@ func waitingRollout(s *site) {
 
 func lostState(s *site) {
 	s.must(os.RemoveAll(filepath.Dir(s.agentYAML(1))))
-	s.wantText(s.exits(8, "push", "run", "n2", "--wait"), "identity-lost", "--rejoin")
+	s.wantText(s.exits(8, "node", "push", "run", "n2", "--wait"), "identity-lost", "--rejoin")
 	s.add(1, "--rejoin")
-	s.csm("push", "run", "--wait")
+	s.csm("node", "push", "run", "--wait")
 	s.untilNode("n2", "in its second incarnation", func(n fleet.Node) bool { return n.Incarnation == 2 })
 }

@@ -28,11 +28,11 @@ func TestARingWithoutAgentsIsRenewedAndRolledBackOverSSH(t *testing.T) {
 func faultsOfHosts(s *site) {
 	fails := func(parts ...string) {
 		s.Helper()
-		s.wantText(s.exits(8, "push", "run", "n1", "--wait"), parts...)
+		s.wantText(s.exits(8, "node", "push", "run", "n1", "--wait"), parts...)
 	}
 	n1 := s.servers[0]
 	settings := s.setup("--user", sshd.User, "--upload-dir", n1.NoExec)
-	s.csm("push", "add", "n1", n1.Host.Address.Next().String(), "--host-key", s.read(n1.HostKeyFile()))
+	s.csm("node", "push", "add", "n1", n1.Host.Address.Next().String(), "--host-key", s.read(n1.HostKeyFile()))
 	fails("host-not-allowed", "push.allow")
 
 	s.addWithKeys()
@@ -52,7 +52,7 @@ func faultsOfHosts(s *site) {
 	s.wantText(s.csm("audit", "search", "-o", "json"), "push.run", "host-key-changed")
 
 	s.addWithKeys()
-	s.wantText(s.exits(8, "push", "install-agent", "n1", "--yes", "--wait"), "does not run systemd")
+	s.wantText(s.exits(8, "node", "push", "install-agent", "n1", "--yes", "--wait"), "does not run systemd")
 	s.untilGone()
 }
 
@@ -72,7 +72,7 @@ func jumpHostAndCA(s *site) {
 	// From here on, no packet passes between the controller and a node.
 	s.lab.Part(s.lab.Hosts("eu-west"), s.lab.Hosts("hosts")[1:])
 
-	s.csm("push", "run", "--wait")
+	s.csm("node", "push", "run", "--wait")
 	for _, n := range s.ring.Nodes {
 		if owner := s.run("stat", "-c", "%u", n.Keystore); owner != fmt.Sprintln(sshd.CassandraUID) {
 			s.Errorf("the keystore of %s belongs to %s", n.Name, owner)

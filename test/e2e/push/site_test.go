@@ -188,7 +188,7 @@ func (s *site) read(path string) string {
 
 func (s *site) setup(flags ...string) (v pushapi.PushSettings) {
 	s.Helper()
-	s.must(json.Unmarshal([]byte(s.csm(append([]string{"push", "setup", "-o", "json"}, flags...)...)), &v))
+	s.must(json.Unmarshal([]byte(s.csm(append([]string{"node", "push", "setup", "-o", "json"}, flags...)...)), &v))
 	return v
 }
 
@@ -206,7 +206,7 @@ func (s *site) agentYAML(i int) string {
 func (s *site) add(i int, flags ...string) {
 	s.Helper()
 	n := s.ring.Nodes[i]
-	s.csm(append([]string{"push", "add", n.Name, n.Address.String(), "--cassandra", n.Config, "--agent-config", s.agentYAML(i)}, flags...)...)
+	s.csm(append([]string{"node", "push", "add", n.Name, n.Address.String(), "--cassandra", n.Config, "--agent-config", s.agentYAML(i)}, flags...)...)
 }
 
 // addWithKeys adds both nodes with the keys that their servers have now.
@@ -277,7 +277,7 @@ func (s *site) untilGone() {
 // startRing starts Cassandra with the stores of the first push, and has the nodes prove each other.
 func (s *site) startRing() {
 	s.must(s.ring.Start(s.Context()))
-	s.csm("push", "run", "--wait")
+	s.csm("node", "push", "run", "--wait")
 	s.provenLeaf("n1")
 	s.provenLeaf("n2")
 }

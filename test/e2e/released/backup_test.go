@@ -29,7 +29,7 @@ func (e *deployment) restore() *controllers.Controller {
 	if out, err := first.Command(t.Context(), "reset-identity", "--yes"); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if out, err := first.Command(t.Context(), "snapshot", "restore", files[0], "--recovery-share", e.Recovery()); err != nil {
+	if out, err := first.Command(t.Context(), "backup", "restore", files[0], "--recovery-share", e.Recovery()); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	e.must(first.Start())

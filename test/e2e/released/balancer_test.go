@@ -169,7 +169,7 @@ func (c *client) work(ctx context.Context, by http.RoundTripper, name string) er
 	return nil
 }
 
-// TestAnUpgradeBehindABalancerIsNotNoticed replaces the controllers one at a time, as `csm upgrade plan` says, then
+// TestAnUpgradeBehindABalancerIsNotNoticed replaces the controllers one at a time, as `csm system plan-upgrade` says, then
 // back and there again, and finalizes the upgrade, while clients and agents go through HAProxy.
 func TestAnUpgradeBehindABalancerIsNotNoticed(t *testing.T) {
 	t.Parallel()

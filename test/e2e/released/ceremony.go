@@ -36,7 +36,7 @@ func (s *System) RunCeremony(ctx context.Context, now time.Time) error {
 	if err := os.Mkdir(s.ceremonyFile(""), 0o700); err != nil {
 		return err
 	}
-	out, err := s.Run(ctx, "ceremony", "witness", "dora", "--out", s.ceremonyFile("dora.key"))
+	out, err := s.Run(ctx, "ca", "ceremony", "witness", "dora", "--out", s.ceremonyFile("dora.key"))
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (s *System) SignCeremonyCRL(ctx context.Context, number int, now time.Time)
 // ceremonySession runs one session with the hash of the plan, and verifies the folder.
 func (s *System) ceremonySession(ctx context.Context, verb string, args ...string) error {
 	plan, folder := s.ceremonyFile("root.yaml"), s.ceremonyFile("root")
-	out, err := s.Run(ctx, "ceremony", "plan", plan, "-o", "json")
+	out, err := s.Run(ctx, "ca", "ceremony", "plan", plan, "-o", "json")
 	if err != nil {
 		return err
 	}
@@ -70,11 +70,11 @@ func (s *System) ceremonySession(ctx context.Context, verb string, args ...strin
 	if err := json.Unmarshal([]byte(out), &planned); err != nil {
 		return err
 	}
-	session := []string{"ceremony", verb, plan, "--plan", planned.PlanHash, "--folder", folder, "--operator", "eve",
+	session := []string{"ca", "ceremony", verb, plan, "--plan", planned.PlanHash, "--dir", folder, "--operator", "eve",
 		"--witness", s.ceremonyFile("dora.key")}
 	if _, err := s.Run(ctx, append(session, args...)...); err != nil {
 		return err
 	}
-	_, err = s.Run(ctx, "ceremony", "verify", folder)
+	_, err = s.Run(ctx, "ca", "ceremony", "verify", folder)
 	return err
 }

@@ -40,9 +40,9 @@ func (e *deployment) readsArchive() {
 // changesFeatures writes to resources of the release.
 func (e *deployment) changesFeatures() {
 	e.t.Helper()
-	e.prints("trust-rule update deploy --ttl 30m", "repository=acme/orders", "30m")
+	e.prints("access trust-rule update deploy --ttl 30m", "repository=acme/orders", "30m")
 	e.prints("notify update team --from today@example.net", "today@example.net", "dba@example.net")
-	e.prints("scan run controllers --wait")
+	e.prints("inventory scan run controllers --wait")
 	e.prints("report run keys --out " + filepath.Join(e.t.TempDir(), "keys.csv"))
 	e.prints("ca create-issuer main -T bound --region eu-west")
 	e.prints("certificate issue -T bound --ca main --server-key P-384 --dns today.bound.example", "today.bound.example")

@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
-// planned is what the tests read of `csm upgrade plan -o json`.
+// planned is what the tests read of `csm system plan-upgrade -o json`.
 type planned struct {
 	State    string
 	Opens    []string

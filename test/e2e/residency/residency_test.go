@@ -46,7 +46,7 @@ func TestABoundTenantLeavesNoNamesOrKeysInOtherRegions(t *testing.T) {
 	tenants := []string{"bank", "shop"}
 	for _, tenant := range tenants {
 		s.csm("ca create main --region " + s.home.Region + " -T " + tenant)
-		s.csm("policy set names -f policy.yaml -T " + tenant)
+		s.csm("certificate policy set names -f policy.yaml -T " + tenant)
 		s.useCertificates(tenant)
 		s.useBatch(tenant)
 		s.useACME(tenant)
@@ -59,7 +59,7 @@ func TestABoundTenantLeavesNoNamesOrKeysInOtherRegions(t *testing.T) {
 		s.importCertificate(keys, tenant, "expiredhost", -time.Hour)
 		s.csm("compliance assess -T " + tenant)
 		label := map[string]string{"bank": "certificate " + expiring[:16], "shop": "shopexpiringhost"}[tenant]
-		s.csm("finding list -o json -T "+tenant, label)
+		s.csm("compliance finding list -o json -T "+tenant, label)
 		s.eventually(s.outside, "notify alerts -o json -T "+tenant, label)
 	}
 	s.archive()
@@ -193,7 +193,7 @@ func (s system) archive() {
 	}
 	// Any controller may claim the job, so the one at home pauses until another has.
 	must(s.t, s.home.Signal(syscall.SIGSTOP))
-	name := s.csm("retention run --older-than 1ms -o name")
+	name := s.csm("audit retention run --older-than 1ms -o name")
 	s.eventually(s.outside, "job get "+name+" -o json", `"controller": "csm`)
 	must(s.t, s.home.Signal(syscall.SIGCONT))
 	must(s.t, json.Unmarshal([]byte(s.csm("job watch "+name+" -o json")), &job))

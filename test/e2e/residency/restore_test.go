@@ -29,7 +29,7 @@ func TestABackupOpensABoundTenantOnlyInItsRegion(t *testing.T) {
 	restore := func(c *controllers.Controller) {
 		s.Stop()
 		must(t, os.RemoveAll(c.Data()))
-		if out, err := c.Command(t.Context(), "snapshot", "restore", backup.Location, "--recovery-share", s.Recovery()); err != nil {
+		if out, err := c.Command(t.Context(), "backup", "restore", backup.Location, "--recovery-share", s.Recovery()); err != nil {
 			t.Fatal(err, out)
 		}
 		must(t, c.Start())

@@ -22,7 +22,7 @@ func TestADrillOnARingOfOnesOwn(t *testing.T) {
 	tier.Full(t)
 	e := begin(t)
 	e.csm("ca", "create", "next", "--region", "eu-west")
-	drill := []string{"drill", "rotation", "--to", "next", "--bake", "0s", "--rest", "10s", "--retire", "--reason", "a test"}
+	drill := []string{"system", "drill", "run", "rotation", "--to", "next", "--bake", "0s", "--rest", "10s", "--retire", "--reason", "a test"}
 	out, said, err := e.run(append(drill, "--yes")...)
 	if err == nil || !strings.Contains(said, "needs the hash of its plan") {
 		t.Fatalf("a drill went without a word: %v %s%s", err, out, said)
@@ -81,14 +81,14 @@ func TestADrillOnARingOfOnesOwn(t *testing.T) {
 
 func TestRingsOfOneAndTwoRotateAndRetireUnderLoad(t *testing.T) {
 	tier.Full(t)
-	for size, command := range map[int]string{1: "drill rotation", 2: "drill run rotation"} {
+	for _, size := range []int{1, 2} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
 			t.Parallel()
 			e := layRing(t, size, controllers.Options{})
 			e.equip()
 			e.csm("ca", "create", "next", "--region", "eu-west")
 			// The drill fails if a query of its load does.
-			e.planned(strings.Fields(command + " --to next --bake 0s --rest 5s --retire --reason test")...)
+			e.planned(strings.Fields("system drill run rotation --to next --bake 0s --rest 5s --retire --reason test")...)
 			for _, n := range e.r.Nodes {
 				if err := e.chainsTo(n, e.root("next")); err != nil {
 					t.Errorf("%s: %v", n.Name, err)

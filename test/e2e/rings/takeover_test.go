@@ -66,7 +66,7 @@ func TestTheLeavesOfAnotherCAAreTakenOverUnderLoad(t *testing.T) {
 
 	file := filepath.Join(e.dir, "corporate.pem")
 	e.must(os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.root.Raw}), 0o600))
-	e.csm("trust", "anchor-add", "prod", "--file", file, "--owner", "PKI team", "--reason", "the ring of today", "--expires", "720h")
+	e.csm("cluster", "trust", "add-anchor", "prod", "--file", file, "--owner", "PKI team", "--reason", "the ring of today", "--until", "720h")
 	for _, n := range e.r.Nodes {
 		e.enrol(n)
 	}

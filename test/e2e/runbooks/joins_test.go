@@ -24,7 +24,7 @@ func joinsThatWait(o operator) {
 		o.t.Fatal(err)
 	}
 	o.expect("csm cluster trust add-anchor prod-eu --file "+root+
-		" --owner 'PKI team' --reason 'ring of today' --expires 720h --network 10.1.0.0/16 --first-nodes 2", 0)
+		" --owner 'PKI team' --reason 'ring of today' --until 720h --network 10.1.0.0/16 --first-nodes 2", 0)
 	waits := regexp.MustCompile(`(?m)^(\S+)\s+prod-eu/(n[89])\s+pending`)
 	for name, number := range map[string]int{"n8": 5, "n9": 6} {
 		a := o.agent(name, number)

@@ -137,7 +137,7 @@ func (w *world) ask(said map[string][]byte) {
 		w.AdminFile, "--key", w.AdminFile, "--cluster", "prod")
 	for _, args := range []string{"status", "doctor", "system controllers", "ca list", "ca get root", "cluster list",
 		"cluster get prod", "cluster join-tokens", "node list", "node get n1",
-		"node moves n1", "certificate list", "request list", "rollout list", "rotation list", "trust list", "backup list",
+		"node moves n1", "certificate list", "node join-request list", "rollout list", "rotation list", "cluster trust list", "backup list",
 		"audit search", "whoami", "context list"} {
 		said["csm "+args] = w.csm(append(strings.Fields(args), "-o", "json")...)
 	}
@@ -157,7 +157,7 @@ func (w *world) restore() {
 	}
 	c := w.Controllers[2]
 	w.must(os.RemoveAll(c.Data()))
-	if out, err := c.Command(w.t.Context(), "snapshot", "restore", w.saved, "--recovery-share", w.Recovery()); err != nil {
+	if out, err := c.Command(w.t.Context(), "backup", "restore", w.saved, "--recovery-share", w.Recovery()); err != nil {
 		w.t.Fatalf("%v\n%s", err, out)
 	}
 	w.opened(2)

@@ -128,7 +128,7 @@ func TestLoginsHoldAcrossControllers(t *testing.T) {
 		ada.at(n+2).run(7, "", "cluster", "list")
 	}
 	var keys struct{ Items []struct{ Bits int } }
-	must(t, json.Unmarshal([]byte(admin.run(0, "", "session", "keys", "-o", "json")), &keys))
+	must(t, json.Unmarshal([]byte(admin.run(0, "", "user", "session", "keys", "-o", "json")), &keys))
 	if len(keys.Items) != 1 || keys.Items[0].Bits != 4096 {
 		t.Errorf("signing keys: %+v", keys)
 	}
@@ -146,7 +146,7 @@ func TestLoginsHoldAcrossControllers(t *testing.T) {
 	code := ada.code(key, 30*time.Second)
 	ada.at(1).run(0, password+"\n"+code, login...)
 	ada.at(2).run(7, password+"\n"+code, login...)
-	apiKey := strings.TrimSpace(ada.run(0, "", "apikey", "create", "monitoring"))
+	apiKey := strings.TrimSpace(ada.run(0, "", "user", "apikey", "create", "monitoring"))
 
 	for _, c := range p.Controllers {
 		if log, _ := os.ReadFile(c.Log); bytes.Contains(log, []byte("did not confirm a revocation")) {

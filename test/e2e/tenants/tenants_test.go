@@ -103,7 +103,7 @@ func TestATenantFromItsCreationToItsDeletion(t *testing.T) {
 	admin.run(0, "tenant create acme --max-certificates-per-day 10")
 	admin.run(0, "ca create main -T acme --region eu")
 	dana, sam := admin.add("dana", "developer"), admin.add("sam", "security-officer")
-	admin.run(0, "app register orders -T acme --owner certificate:dana --dns orders.example")
+	admin.run(0, "app create orders -T acme --owner certificate:dana --dns orders.example")
 	sam.run(0, "approval require -T acme --template server --action shred --yes")
 
 	id := approvalIn(dana.run(9,

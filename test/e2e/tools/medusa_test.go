@@ -49,7 +49,7 @@ func TestTheAgentKeepsMedusaWorking(t *testing.T) {
 	s.eventually("the agent replaces the files", `test "$(cat `+s.medusaFile("username")+`)" != `+first)
 	s.backsUp("renewed")
 
-	s.must(s.Control(t.Context(), "back"))
+	s.must(s.Control(t.Context(), "rollback"))
 	_, err = s.Until(t.Context(), func(m plainring.Status) bool { return m.State != "running" })
 	s.must(err)
 	s.eventually("medusa.ini is as before", "cmp medusa.ini medusa.ini.before-csm")

@@ -104,7 +104,7 @@ func (s Script) harness() http.Handler {
 		if err := os.RemoveAll(c.Data()); err != nil {
 			return nil, err
 		}
-		_, err := c.Command(r.Context(), "snapshot", "restore", r.FormValue("from"), "--recovery-share", s.Plane.Recovery())
+		_, err := c.Command(r.Context(), "backup", "restore", r.FormValue("from"), "--recovery-share", s.Plane.Recovery())
 		return nil, err
 	})
 	handle("POST /start", func(r *http.Request) (json.RawMessage, error) {

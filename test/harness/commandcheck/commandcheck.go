@@ -14,7 +14,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/spelling"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
@@ -34,7 +33,7 @@ var (
 func Record(args []string) {
 	mu.Lock()
 	defer mu.Unlock()
-	succeeded = append(succeeded, spelling.Present(append([]string{"csm"}, args...))[1:])
+	succeeded = append(succeeded, slices.Clone(args))
 }
 
 // RunInProcess runs the tests and returns their exit code. all has each command of csm, such as "node list".

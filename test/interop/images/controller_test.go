@@ -131,7 +131,7 @@ func (e engine) hsm() {
 		"pin: 'file:/home/csm/token.pin', environment: [%s]}]}\n", softhsm)
 	c.options = append(c.options, "--volume", e.readable(config)+":/etc/csm/controller.yaml:ro")
 	c.found()
-	e.eventually(c.name, "ready", c.cli("hsm", "list")...)
+	e.eventually(c.name, "ready", c.cli("key", "hsm", "list")...)
 	c.csm("ca", "create", "prod", "--region", "eu", "--key-protection", "hsm")
 	e.want(c.csm("ca", "get", "prod"), "(hsm)")
 }

@@ -193,7 +193,7 @@ func TestRequiredMFAFromEnrolmentToReset(t *testing.T) {
 	admin := newAdmin(t, true)
 	bob := admin.bob()
 	bob.says(3, "csm account mfa add", "cluster", "list")
-	bob.says(3, "second factor", "apikey", "create", "way around")
+	bob.says(3, "second factor", "user", "apikey", "create", "way around")
 	begun, _ := bob.run(0, "", "api", "POST", "/v1/account:beginTotp")
 	field := func(name string) string {
 		return regexp.MustCompile(`"` + name + `": "(.*?)"`).FindStringSubmatch(begun)[1]
@@ -225,9 +225,9 @@ func TestALinkLetsAUserChooseAPassword(t *testing.T) {
 	link, _ := admin.run(0, "", "user", "link", "eve")
 	eve := shell{t, admin.w, map[string]string{"HOME": t.TempDir()}} // no context: the link names the controller
 	eve.says(0, "csm account password", "login", "--link", link, "--ca-pin", admin.w.Pin)
-	eve.says(3, "temporary", "session", "list")
+	eve.says(3, "temporary", "user", "session", "list")
 	eve.run(0, secret, "account", "password", "--password-stdin")
-	eve.says(0, "link", "session", "list")
+	eve.says(0, "link", "user", "session", "list")
 	eve.says(7, "already used", "login", "--link", link)
 	eve.run(0, secret, "login", "eve", "--password-stdin")
 	eve.run(0, secret+"\nanother long phrase\n", "account", "password", "--password-stdin")
@@ -237,17 +237,17 @@ func TestAPIKeysWorkWithinTheirLimits(t *testing.T) {
 	admin := newAdmin(t, false)
 	admin.run(0, "", "user", "create", "ci", "--no-password")
 	admin.run(0, "", "access", "grant", "administrator", "ci", "--system")
-	admin.says(2, "--user", "apikey", "create", "deploy")
-	admin.says(2, "no permission matches", "apikey", "create", "deploy", "--user", "ci", "--permission", "cluster:lsit")
-	admin.says(2, "is empty", "apikey", "create", "deploy", "--user", "ci", "--scope", "")
-	key, _ := admin.run(0, "", "apikey", "create", "deploy", "--user", "ci", "--permission",
+	admin.says(2, "--user", "user", "apikey", "create", "deploy")
+	admin.says(2, "no permission matches", "user", "apikey", "create", "deploy", "--user", "ci", "--permission", "cluster:lsit")
+	admin.says(2, "is empty", "user", "apikey", "create", "deploy", "--user", "ci", "--scope", "")
+	key, _ := admin.run(0, "", "user", "apikey", "create", "deploy", "--user", "ci", "--permission",
 		"cluster:list, apiKey:*,user:*", "--ttl", "7d")
 
 	ci := admin.another()
 	ci.env["CSM_API_KEY"] = key
 	ci.run(0, "", "cluster", "list")
 	ci.run(3, "", "backup", "list")
-	ci.says(3, "with limits", "apikey", "create", "more", "--user", "ci")
+	ci.says(3, "with limits", "user", "apikey", "create", "more", "--user", "ci")
 	ci.says(3, "with limits", "user", "link", "ci")
 	delete(ci.env, "CSM_API_KEY")
 	file := filepath.Join(t.TempDir(), "key")
@@ -256,12 +256,12 @@ func TestAPIKeysWorkWithinTheirLimits(t *testing.T) {
 	ci.run(0, "", "cluster", "list")
 
 	bob := admin.bob()
-	bob.run(0, "", "apikey", "create", "mine")
-	if out, _ := bob.run(0, "", "apikey", "list"); !strings.Contains(out, "mine") || strings.Contains(out, "deploy") {
+	bob.run(0, "", "user", "apikey", "create", "mine")
+	if out, _ := bob.run(0, "", "user", "apikey", "list"); !strings.Contains(out, "mine") || strings.Contains(out, "deploy") {
 		t.Errorf("bob's keys:\n%s", out)
 	}
-	bob.run(4, "", "apikey", "delete", key)
-	admin.run(0, "", "apikey", "delete", key)
+	bob.run(4, "", "user", "apikey", "delete", key)
+	admin.run(0, "", "user", "apikey", "delete", key)
 	ci.says(7, "wrong or was deleted", "cluster", "list")
 }
 
@@ -269,7 +269,7 @@ func TestDeletingAUserRemovesItsRolesAndSessions(t *testing.T) {
 	admin := newAdmin(t, false)
 	bob := admin.bob()
 	admin.run(0, "", "user", "delete", "bob", "--dry-run")
-	admin.says(0, "bob", "session", "list")
+	admin.says(0, "bob", "user", "session", "list")
 	admin.run(0, "", "user", "delete", "bob", "--yes")
 	bob.run(7, "", "whoami")
 	admin.run(0, secret, "user", "create", "bob", "--password-stdin")

@@ -30,12 +30,12 @@ func TestRolesAreGrantedExplainedAndRevoked(t *testing.T) {
 	otto := ada.holderWithoutRole("otto")
 	otto.prints(3, "cluster list", "you have no role", "csm access grant ROLE certificate:otto")
 
-	ada.prints(2, "role create night --allow node:renw", "did you mean node:renew")
-	ada.prints(0, "role create night --from viewer --remove *:watch --allow node:renew", "node: get, list, renew")
-	ada.prints(0, "role update night --allow rollout:pause", "pause")
-	ada.prints(3, "role update viewer --allow node:renew", "built-in")
-	ada.prints(0, "role permissions", "developer (own)", "night")
-	ada.prints(0, "group add dbas certificate:otto", "certificate:otto")
+	ada.prints(2, "access role create night --allow node:renw", "did you mean node:renew")
+	ada.prints(0, "access role create night --from viewer --remove *:watch --allow node:renew", "node: get, list, renew")
+	ada.prints(0, "access role update night --allow rollout:pause", "pause")
+	ada.prints(3, "access role update viewer --allow node:renew", "built-in")
+	ada.prints(0, "access role permissions", "developer (own)", "night")
+	ada.prints(0, "user group add dbas certificate:otto", "certificate:otto")
 	ada.prints(2, "access grant group:dbas night", "write the role first")
 	ada.prints(4, "access grant nigth group:dbas", "csm access role list")
 	ada.prints(4, "access grant night group:dba", "no group")
@@ -60,7 +60,7 @@ func TestRolesAreGrantedExplainedAndRevoked(t *testing.T) {
 	ada.prints(3, "access revoke administrator certificate:ada --system", "without an administrator")
 	ada.prints(4, "access revoke night group:dbas", "does not have the role")
 	ada.prints(0, "access revoke night group:dbas -c prod")
-	ada.prints(0, "role delete night")
+	ada.prints(0, "access role delete night")
 	otto.prints(3, "cluster list")
 }
 
@@ -68,9 +68,9 @@ func TestADeveloperGetsRenewsAndRevokesACertificate(t *testing.T) {
 	t.Parallel()
 	ada := newUser(t)
 	dora := ada.holderWithoutRole("dora")
-	ada.prints(0, "app register orders --owner certificate:dora --dns orders.example,*.orders.test",
+	ada.prints(0, "app create orders --owner certificate:dora --dns orders.example,*.orders.test",
 		"csm access grant developer", "/application/default/orders")
-	ada.prints(0, "app register billing --dns billing.example")
+	ada.prints(0, "app create billing --dns billing.example")
 	ada.prints(0, "access grant developer certificate:dora")
 	if out := dora.prints(0, "app list", "orders"); strings.Contains(out, "billing") {
 		t.Error(out)

@@ -87,9 +87,9 @@ func TestSessionsAreListedAndEnded(t *testing.T) {
 		bob.prints(0, "login --link "+link, "logged in as bob")
 	}
 	login()
-	session, key := bob.onlyID("session list"), ada.onlyID("session keys")
-	ada.prints(0, "session list --user bob", session+" bob link")
-	ada.prints(0, "session revoke "+session, "ended the session")
+	session, key := bob.onlyID("user session list"), ada.onlyID("user session keys")
+	ada.prints(0, "user session list --user bob", session+" bob link")
+	ada.prints(0, "user session revoke "+session, "ended the session")
 	bob.prints(7, "whoami")
 
 	login()
@@ -97,10 +97,10 @@ func TestSessionsAreListedAndEnded(t *testing.T) {
 	bob.prints(7, "whoami")
 
 	login()
-	ada.prints(0, "session rotate-key", "replaced the signing key")
-	ada.prints(0, "session keys", key+" retiring", "signing")
+	ada.prints(0, "user session rotate-key", "replaced the signing key")
+	ada.prints(0, "user session keys", key+" retiring", "signing")
 	bob.prints(0, "whoami", "user:bob")
-	ada.prints(0, "session rotate-key --revoke --yes", "ended all sessions")
+	ada.prints(0, "user session rotate-key --revoke --yes", "ended all sessions")
 	bob.prints(7, "whoami")
 }
 
@@ -149,26 +149,26 @@ func TestASecondFactorIsAddedUsedAndRemoved(t *testing.T) {
 func TestAnAPIKeyWorksUntilItIsDeleted(t *testing.T) {
 	t.Parallel()
 	ada, program := withBob(t)
-	key := strings.TrimSpace(ada.prints(0, "apikey create monitor --user bob --ttl 30d"))
+	key := strings.TrimSpace(ada.prints(0, "user apikey create monitor --user bob --ttl 30d"))
 	program.env["CSM_API_KEY"] = key
 	program.prints(0, "cluster list")
-	id := ada.onlyID("apikey list")
-	ada.prints(0, "apikey list --user bob", id+" monitor bob active")
-	ada.prints(0, "apikey delete "+key, "deleted the API key "+id)
+	id := ada.onlyID("user apikey list")
+	ada.prints(0, "user apikey list --user bob", id+" monitor bob active")
+	ada.prints(0, "user apikey delete "+key, "deleted the API key "+id)
 	program.prints(7, "cluster list")
 }
 
 func TestAGroupPassesItsRoleOnToItsMembers(t *testing.T) {
 	t.Parallel()
 	ada, _ := withBob(t)
-	ada.prints(0, "role list", "administrator", "operator", "viewer")
-	ada.prints(0, "role get operator", "built-in", "backup: create, get, list, verify")
-	ada.prints(0, "group add dbas bob")
+	ada.prints(0, "access role list", "administrator", "operator", "viewer")
+	ada.prints(0, "access role get operator", "built-in", "backup: create, get, list, verify")
+	ada.prints(0, "user group add dbas bob")
 	ada.prints(0, "access grant operator group:dbas")
-	ada.prints(0, "group list", "dbas", "user:bob")
+	ada.prints(0, "user group list", "dbas", "user:bob")
 	ada.prints(0, "access explain node:renew --as bob", "group:dbas")
-	ada.prints(0, "group remove dbas bob")
-	ada.omits("group list", "dbas")
+	ada.prints(0, "user group remove dbas bob")
+	ada.omits("user group list", "dbas")
 	ada.prints(3, "access explain node:renew --as bob")
 }
 
@@ -177,8 +177,8 @@ func TestAnIdentityProviderIsTestedAndListed(t *testing.T) {
 	issuer := idtokentest.New(t)
 	ca := newOfflineUser(t).file("ca.pem", issuer.CA)
 	ada := startController(t, "oidc: [{name: sso, client_id: csm, issuer: '"+issuer.URL+"', ca: "+ca+"}]")
-	ada.prints(0, "directory test sso", "passed: "+issuer.URL, "passed: client ID and secret")
-	ada.prints(0, "directory list", "sso oidc", issuer.URL)
+	ada.prints(0, "user directory test sso", "passed: "+issuer.URL, "passed: client ID and secret")
+	ada.prints(0, "user directory list", "sso oidc", issuer.URL)
 	issuer.Down.Store(true)
-	ada.prints(10, "directory test sso", "503")
+	ada.prints(10, "user directory test sso", "503")
 }

@@ -46,7 +46,7 @@ func (u user) judgements() (byDoctor, byAlerts map[string]bool) {
 	byDoctor, byAlerts = map[string]bool{}, map[string]bool{}
 	for _, f := range d.Findings {
 		// These two repeat leaf-expires and expires-frozen.
-		if f.Severity != doctor.Info && f.Code != "do-not-restart" && f.Code != "problem" {
+		if f.Severity != doctor.Info && f.Code != "do-not-restart" && f.Code != "expires-frozen" {
 			cluster, _, _ := strings.Cut(f.Resource, "/nodes/")
 			key := alert.CanonicalType(f.Code) + " " + cluster
 			byDoctor[key] = byDoctor[key] || f.Severity == doctor.Critical
@@ -161,17 +161,17 @@ func TestASilenceHasAScopeAReasonAndAnEnd(t *testing.T) {
 	for _, flags := range []string{"-c prod --until 1h", "-c prod --reason work", "--until 1h --reason work",
 		"-c prod --until 31d --reason work", "--alert hled --until 1h --reason work", "--resource system --until 1h --reason work",
 		"--resource tenants/default2 --until 1h --reason work", "--alert controller-unreachable --until 1h --reason work"} {
-		u.prints(2, "notify silence add work "+flags)
+		u.prints(2, "notify silence create work "+flags)
 	}
-	u.prints(4, "notify silence add work -c prdo --until 1h --reason work")
-	u.holding("vic", "viewer", "tenants/default").prints(3, "notify silence add work -c prod --until 1h --reason work")
+	u.prints(4, "notify silence create work -c prdo --until 1h --reason work")
+	u.holding("vic", "viewer", "tenants/default").prints(3, "notify silence create work -c prod --until 1h --reason work")
 	olga := u.holding("olga", "operator", "tenants/default")
-	olga.prints(3, "notify silence add system/work -c prod --until 1h --reason work")
-	olga.prints(0, "notify silence add work -c prod --until 1h --reason work", "olga")
-	u.prints(0, "notify silence add system/backups --alert no-backup --until 2d --reason trial")
+	olga.prints(3, "notify silence create system/work -c prod --until 1h --reason work")
+	olga.prints(0, "notify silence create work -c prod --until 1h --reason work", "olga")
+	u.prints(0, "notify silence create system/backups --alert no-backup --until 2d --reason trial")
 	u.settleAlerts()
 	u.prints(0, "notify alerts", "(silenced by work) node default/prod/n1", "(silenced by system/backups)")
-	u.prints(0, "notify silence remove system/backups")
+	u.prints(0, "notify silence delete system/backups")
 	u.w.Pass(time.Hour)
 	u.settleAlerts()
 	u.omits("notify alerts", "silenced")
@@ -235,7 +235,7 @@ func TestNewFindingsMakeOneDigest(t *testing.T) {
 			t.Fatalf("want %d digests: %+v", want, got)
 		}
 	}
-	u.prints(0, "finding accept "+found[0]+" --for 2h --reason pilot")
+	u.prints(0, "compliance finding accept "+found[0]+" --ttl 2h --reason pilot")
 	digests(time.Hour, 1)
 	u.prints(0, "audit search --action finding.digest -o json", "new compliance findings: 4", "and 3 more")
 	digests(2*time.Hour, 1)

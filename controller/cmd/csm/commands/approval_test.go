@@ -37,7 +37,7 @@ func TestADeveloperGetsACertificateAfterItsApproval(t *testing.T) {
 	t.Parallel()
 	ada, sam := withApprover(t, "--template", "server")
 	dana, eve := ada.holding("dana", "developer", "tenants/default"), ada.holding("eve", "developer", "tenants/default")
-	ada.ok(ada.run("app", "register", "orders", "--owner", "certificate:dana", "--dns", "orders.example"))
+	ada.ok(ada.run("app", "create", "orders", "--owner", "certificate:dana", "--dns", "orders.example"))
 	issue := []string{"certificate", "issue", "--ca", "internal", "--csr", ada.csrFile("orders.example")}
 	dana.ok(dana.run(issue...)) // the template application needs none
 	issue = append(issue, "--template", "server", "--reason", "go-live")
@@ -161,10 +161,10 @@ func TestDangerousActionsNeedASecondPerson(t *testing.T) {
 	if err := os.WriteFile(file, []byte("base: application\ndescription: first\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	id := approve(ada.run("template", "set", "billing", "-f", file), "+description: first")
-	ada.exits(4, ada.run("template", "get", "billing"))
+	id := approve(ada.run("certificate", "template", "set", "billing", "-f", file), "+description: first")
+	ada.exits(4, ada.run("certificate", "template", "get", "billing"))
 	ada.ok(ada.run("approval", "fetch", id))
-	ada.ok(ada.run("template", "get", "billing"))
+	ada.ok(ada.run("certificate", "template", "get", "billing"))
 
 	var issued struct{ Name string }
 	answer := ada.ok(ada.run("certificate", "issue", "--ca", "internal", "--server-key", "P-384", "--dns", "a.example", "-o", "json")).out
@@ -210,7 +210,7 @@ func TestAnAPIKeyRequestsButNeverApproves(t *testing.T) {
 		ada.ok(ada.run("user", "create", name, "--no-password"))
 		ada.ok(ada.run("access", "grant", "administrator", name))
 		u := user{t: t, w: ada.w, env: maps.Clone(ada.env)}
-		u.env["CSM_API_KEY"] = ada.ok(ada.run("apikey", "create", "ci", "--user", name)).out
+		u.env["CSM_API_KEY"] = ada.ok(ada.run("user", "apikey", "create", "ci", "--user", name)).out
 		return u
 	}
 	adasKey, bobsKey := withKey("ada"), withKey("bob")

@@ -30,7 +30,7 @@ func TestEachWayToAnEffectWaitsForItsRuleAndThenRuns(t *testing.T) {
 	t.Parallel()
 	ada, sam := withApprover(t, "--template", "*")
 	ada.ring()
-	ada.prints(0, "role create night --allow node:renew")
+	ada.prints(0, "access role create night --allow node:renew")
 	ada.prints(0, "access grant viewer certificate:sam") // a rule for certificates holds nothing else
 	ada.prints(0, "cluster join-command prod/n8 --dns n8.example")
 	ada.prints(0, "approval require --action grant-role,import-ca,add-node --yes")
@@ -40,13 +40,13 @@ func TestEachWayToAnEffectWaitsForItsRuleAndThenRuns(t *testing.T) {
 	for _, c := range [][2]string{
 		{"access grant night certificate:sam", "node:renew"},
 		{"access grant operator certificate:sam -c prod", "role: operator"},
-		{"role update night --allow node:suspend", "node:suspend"},
-		{"trust-rule create ci --issuer https://127.0.0.1:1 --claim repository=acme/orders --role operator", "acme/orders"},
-		{"trust-rule update ci --claim repository=acme/billing", "the role operator on tenants/default"},
+		{"access role update night --allow node:suspend", "node:suspend"},
+		{"access trust-rule create ci --issuer https://127.0.0.1:1 --claim repository=acme/orders --role operator", "acme/orders"},
+		{"access trust-rule update ci --claim repository=acme/billing", "the role operator on tenants/default"},
 		{importCA, "CN=foreign"},
-		{"trust anchor-add prod --owner dba --expires 720h --reason old --file " + ada.joined(cert), "CN=foreign"},
+		{"cluster trust add-anchor prod --owner dba --until 720h --reason old --file " + ada.joined(cert), "CN=foreign"},
 		{"cluster join-command prod/n9 --dns payments.example", "payments.example"},
-		{"pod-rule set dc1 -c prod --yes --namespace db --service-account cassandra --network 10.244.0.0/16 --issuer " + pods.URL +
+		{"cluster pod-rule set dc1 -c prod --yes --namespace db --service-account cassandra --network 10.244.0.0/16 --issuer " + pods.URL +
 			" --keys " + ada.file("keys.json", pods.JWKS), "namespace: db"},
 		{"node rejoin prod/n1", "the node has the names"},
 		{"node set-names prod/n2 --dns payments.example --yes", "payments.example"},
@@ -68,7 +68,7 @@ func TestAccessToDataWaitsForItsRuleAndThenRuns(t *testing.T) {
 	ada, _ := withDatabase(t)
 	sam := ada.holding("sam", "security-officer", "tenants/default")
 	ada.w.StartLoop("end bundles")
-	ada.prints(0, "app register orders")
+	ada.prints(0, "app create orders")
 	ada.prints(0, "approval require --action reach-data,revoke --yes")
 	many := shopRoles
 	for i := range 150 {
@@ -78,7 +78,7 @@ func TestAccessToDataWaitsForItsRuleAndThenRuns(t *testing.T) {
 	for _, c := range [][2]string{
 		{"db apply --yes -f " + ada.file("more.yaml", strings.Replace(shopRoles, "name: carl", "name: otto", 1)), "otto"},
 		{`api POST /v1/tenants/default/clusters/prod/databaseRoles -d {"role":"extra"}`, "role: extra"},
-		{"db access request --role shop_reader --for 2h --reason incident --out ~/access.zip", "shop_reader"},
+		{"db access request --role shop_reader --ttl 2h --reason incident --out ~/access.zip", "shop_reader"},
 		{"bundle create orders --role shop_reader --link", "shop_reader"},
 		{"bundle revoke orders-prod --reason done --yes", "version 1"},
 	} {
@@ -92,7 +92,7 @@ func TestTheApproverSeesTheWholeCertificateAndGetsExactlyThat(t *testing.T) {
 	t.Parallel()
 	ada, sam := withApprover(t, "--template", "*")
 	setUnit := func(unit string) {
-		ada.prints(0, "template set report -f "+ada.file("report.yaml", "base: application\nsubject: {organizational_unit: ["+unit+"]}\n"))
+		ada.prints(0, "certificate template set report -f "+ada.file("report.yaml", "base: application\nsubject: {organizational_unit: ["+unit+"]}\n"))
 	}
 	issue := "certificate issue --ca internal --template report --csr " + ada.csrFile("report.example")
 	for _, begun := range []bool{false, true} {
@@ -172,7 +172,7 @@ func TestTheApproverSeesTheWholeChange(t *testing.T) {
 	t.Parallel()
 	ada, sam := withApprover(t, "--action", "change-policy")
 	long := "base: application\n" + strings.Repeat("# padding\n", 3000) + "subject: {organizational_unit: [superusers]}\n"
-	sam.approves(ada.asks("template set long --yes -f "+ada.file("long.yaml", long)), "superusers")
+	sam.approves(ada.asks("certificate template set long --yes -f "+ada.file("long.yaml", long)), "superusers")
 	profile := ada.file("ours.yaml", "{title: Ours, controls: [{id: a, title: MFA, rules: [access-mfa]}]}")
 	sam.approves(ada.asks("compliance profile set ours --yes -f "+profile), "access-mfa")
 	ada.ring()

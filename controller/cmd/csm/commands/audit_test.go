@@ -54,8 +54,8 @@ func TestTheAuditLogSaysWhoTriedWhatAndWhatChanged(t *testing.T) {
 	u.exits(3, u.as(certificate).run("cluster", "create", "forbidden", "--ca", "internal"))
 	u.ok(u.run("cluster", "create", "prod", "--ca", "internal", "--reason", "=HYPERLINK(1)"))
 	u.exits(3, u.run("cluster", "create", "prod", "--ca", "internal"))
-	u.ok(u.run("policy", "set", "names", "-f", u.file("on.yaml", "rules:\n- {name: all, require: 'true', message: never}\n")))
-	u.ok(u.run("policy", "set", "names", "-f", u.file("off.yaml", "rules: []\n"), "--yes"))
+	u.ok(u.run("certificate", "policy", "set", "names", "-f", u.file("on.yaml", "rules:\n- {name: all, require: 'true', message: never}\n")))
+	u.ok(u.run("certificate", "policy", "set", "names", "-f", u.file("off.yaml", "rules: []\n"), "--yes"))
 	agent := u.w.Join("tenants/default/clusters/prod", "n1")
 	u.sealAudit()
 

@@ -20,12 +20,12 @@ func TestAnEventNamesTheUserOfAKeyThatWasDeletedSince(t *testing.T) {
 	t.Parallel()
 	ada, program := withBob(t)
 	ada.prints(0, "access grant operator bob")
-	program.env["CSM_API_KEY"] = strings.TrimSpace(ada.prints(0, "apikey create ci --user bob"))
+	program.env["CSM_API_KEY"] = strings.TrimSpace(ada.prints(0, "user apikey create ci --user bob"))
 	program.prints(0, "cluster create ring --ca internal")
 	program.prints(3, "tenant create mine")
 	ada.sealAudit()
 	ada.prints(0, "audit search --actor bob", "user:bob cluster.create", "user:bob request.deny")
-	ada.prints(0, "apikey delete "+program.env["CSM_API_KEY"])
+	ada.prints(0, "user apikey delete "+program.env["CSM_API_KEY"])
 	if e := ada.oneAuditEntry("--actor", "Bob", "--action", "cluster"); e.OnBehalfOf != "user:bob" || !strings.HasPrefix(e.Actor, "apikey:") {
 		t.Errorf("%+v", e)
 	}
@@ -51,7 +51,7 @@ func TestEventsNameCertificatesAndFailedInstallsAndAreFoundAsShown(t *testing.T)
 	}
 
 	u.prints(0, "audit search --resource "+strings.ToUpper(c.Serial), "certificate.issue", "certificate.revoke")
-	u.prints(0, "notify silence add system/repair --resource system --until 1h --reason test")
+	u.prints(0, "notify silence create system/repair --resource system --until 1h --reason test")
 	u.prints(0, "audit search --resource system/repair", "silence.create")
 
 	agent := u.w.Join(u.w.Cluster("prod"), "n1")

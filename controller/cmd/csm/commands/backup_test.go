@@ -30,13 +30,13 @@ func TestABackupIsCreatedVerifiedAndDrilled(t *testing.T) {
 	u.prints(0, "backup list", id+" ready")
 	u.prints(0, "backup verify "+id+" --wait", id+" ready")
 	u.prints(0, "backup restore "+id, "reset-identity --yes", "csm-controller backup restore "+folder+"/"+id)
-	u.prints(0, "upgrade plan", "done Make a backup", "now Upgrade csm1")
-	u.confirms("drill run restore --reason spring --wait", "passed")
-	u.prints(0, "drill report", "restore of csm1: passed", "spring")
-	u.prints(0, "drill schedule restore --every 7d --reason weekly")
-	u.prints(0, "drill list", "passed - 168h")
-	u.prints(0, "drill schedule restore --off --reason enough")
-	u.omits("drill list", "168h")
+	u.prints(0, "system plan-upgrade", "done Make a backup", "now Upgrade csm1")
+	u.confirms("system drill run restore --reason spring --wait", "passed")
+	u.prints(0, "system drill report", "restore of csm1: passed", "spring")
+	u.prints(0, "system drill schedule restore --every 7d --reason weekly")
+	u.prints(0, "system drill list", "passed - 168h")
+	u.prints(0, "system drill schedule restore --off --reason enough")
+	u.omits("system drill list", "168h")
 }
 
 func TestWaitingForABackupEndsWithItsJobOrTheTimeout(t *testing.T) {
@@ -53,7 +53,7 @@ func TestWaitingForABackupEndsWithItsJobOrTheTimeout(t *testing.T) {
 	u.prints(1, "backup create --wait --timeout 1m", "csm job retry backup-")
 
 	cron := u.holderWithoutRole("cron")
-	u.prints(0, "role create backups --system --allow backup:create,backup:get")
+	u.prints(0, "access role create backups --system --allow backup:create,backup:get")
 	u.prints(0, "access grant backups certificate:cron --system --yes")
 	cron.prints(1, "backup create --wait --timeout 1m", "needs the permission job:get")
 }

@@ -20,7 +20,7 @@ import (
 func newDependents(t *testing.T) (u user, peer string) {
 	u = newUser(t)
 	r := newPeerRing(u, 2)
-	u.prints(0, "app register orders --ca internal --dns orders.apps.test")
+	u.prints(0, "app create orders --ca internal --dns orders.apps.test")
 	u.prints(0, "certificate issue --ca internal --server-key P-384 --subject orders --dns orders.apps.test --out ~/orders.pem")
 	return u, resource.Last(r.peerCAs()[0].Name)
 }

@@ -124,7 +124,7 @@ func TestASuspendedTenantSilencesAndReplacesARevokedCA(t *testing.T) {
 	u := newUser(t)
 	u.confirms("tenant suspend default --reason unpaid")
 	u.revokeCA("internal", "eu-1", "keyCompromise")
-	u.prints(0, "notify silence add known --alert authority-revoked --until 4h --reason known")
+	u.prints(0, "notify silence create known --alert authority-revoked --until 4h --reason known")
 	u.follow("ca rekey")
 	u.prints(0, "ca get internal", "eu-2 issuing eu active")
 }

@@ -14,7 +14,7 @@ func TestAnEndingCAListsItsUsesAndWarnsUntilTheLastHasMoved(t *testing.T) {
 	u.prints(0, "ca get internal", "csm rotation plan -c prod --to NEW")
 	u.prints(0, "ca create old --region eu-west --ttl 100d")
 	u.prints(0, "acme create web --ca old --domain *.apps.test")
-	u.prints(0, "app register orders --ca old --dns orders.apps.test")
+	u.prints(0, "app create orders --ca old --dns orders.apps.test")
 	const issue = "certificate issue --server-key P-384 --dns orders.apps.test --ttl 48h --out "
 	u.prints(0, issue+t.TempDir()+"/a.pem --ca old")
 	const status = "api GET /v1/system"

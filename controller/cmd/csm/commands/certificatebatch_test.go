@@ -42,7 +42,7 @@ func TestEachRequestOfABatchMeetsTheRulesOfASingleOne(t *testing.T) {
 	t.Parallel()
 	ada, _ := withApprover(t, "--template", "server")
 	dana := ada.holding("dana", "developer", "tenants/default")
-	ada.ok(ada.run("app", "register", "orders", "--owner", "certificate:dana", "--dns", "*.orders.example"))
+	ada.ok(ada.run("app", "create", "orders", "--owner", "certificate:dana", "--dns", "*.orders.example"))
 	ada.ok(ada.run("tenant", "set-quota", "default", "--max-certificates-per-day", "2"))
 	csr := func(host string) string { return ada.w.CSR(host + ".orders.example") }
 	requests := []issuanceapi.BatchIssueRequest{{RequestID: "a", CSR: csr("a")}, {CSR: "not a request"},

@@ -69,7 +69,7 @@ func TestACertificateComesWithAKeyThatCSMMade(t *testing.T) {
 	u.says(2, u.run(append(issue, "--csr", out)...), "one of --csr, --server-key and --key")
 	u.says(2, u.run("certificate", "issue", "--server-key", "P-384", "--ca", "internal", "--ttl", "1h", "--dns", "x.example"),
 		"validity")
-	if all := u.ok(u.run("certificate", "list-keys", "-o", "name")).out; all != "" {
+	if all := u.ok(u.run("certificate", "keys", "-o", "name")).out; all != "" {
 		t.Errorf("keys are left of what was refused: %s", all)
 	}
 	store := out + ".p12"
@@ -102,7 +102,7 @@ func TestAKeyThatWaitsIsTakenByOnePerson(t *testing.T) {
 	take := func(name string) []string { return []string{"certificate", "take-key", name, "--key-out", out} }
 
 	name := issue()
-	u.says(0, u.run("certificate", "list-keys"), "waiting", "P-521")
+	u.says(0, u.run("certificate", "keys"), "waiting", "P-521")
 	u.says(3, eve.run(take(name)...), "certificateKey:take")
 	weak, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -35,7 +35,7 @@ func TestAChannelIsCreatedTestedChangedAndDeleted(t *testing.T) {
 	delivers("/first")
 	u.prints(0, "notify update team --yes --secret-file ~/secret --url "+hook.URL+"/second")
 	delivers("/second")
-	u.prints(0, "group add orders certificate:ada")
+	u.prints(0, "user group add orders certificate:ada")
 	u.prints(0, "notify rule add team --owner group:orders --severity low")
 	u.prints(0, "notify get team", "group:orders", "medium")
 	u.prints(0, "notify rule remove team 2 --yes")

@@ -153,7 +153,7 @@ func TestACertificateIsIssuedShownFoundAndRevoked(t *testing.T) {
 	}
 	name := strings.TrimSpace(u.ok(u.run("certificate", "search", "app.example", "-o", "name")).out)
 	id := name[strings.LastIndexByte(name, '/')+1:]
-	if show := u.ok(u.run("certificate", "show", id[:10])).out; !strings.HasPrefix(show, "-----BEGIN CERTIFICATE") {
+	if show := u.ok(u.run("certificate", "inspect", id[:10])).out; !strings.HasPrefix(show, "-----BEGIN CERTIFICATE") {
 		t.Fatalf("%s", show)
 	}
 	u.golden("certificate_list", u.ok(u.run("certificate", "list", "--filter", "template=application")).out)
@@ -203,7 +203,7 @@ func TestAnEmergencyRenewsEveryNode(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	agent := u.w.Join(u.w.Cluster("prod"), "n1")
-	const reissue = "emergency reissue -c prod --reason stolen --each 30s"
+	const reissue = "cluster reissue -c prod --reason stolen --each 30s"
 	hash := u.find(planHash.String(), u.ok(u.run(u.words(reissue+" --dry-run")...)).err)
 	u.says(0, u.installing(agent, "emergency: stolen", reissue+" --plan "+hash), "1 of 1: prod/n1")
 	u.prints(0, "node moves prod/n1", "unproven")
@@ -226,28 +226,29 @@ func TestTheCAOfARingIsRegisteredShownAndRemoved(t *testing.T) {
 	if err := os.WriteFile(root, u.w.ForeignCA(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	add := []string{"trust", "anchor-add", "prod", "--file", root, "--owner", "PKI team", "--expires", "720h", "--dns",
+	add := []string{"cluster", "trust", "add-anchor", "prod", "--file", root, "--owner", "PKI team", "--until", "720h", "--dns",
 		"*.example", "--network", "10.0.0.0/8", "--first-nodes", "2"}
 	u.exits(2, u.run(add...)) // no reason
 	add = append(add, "--reason", "ring of today")
 	u.exits(2, u.run(append(add, "--network", "10.0.0.0/99")...))
 	u.ok(u.run(append(add, "--dry-run")...))
-	u.golden("trust_list_before", u.ok(u.run("trust", "list")).out)
+	u.golden("trust_list_before", u.ok(u.run("cluster", "trust", "list")).out)
 	u.golden("anchor_add", u.ok(u.run(add...)).out)
-	u.golden("trust_get", u.ok(u.run("trust", "get", "prod")).out)
+	u.golden("trust_get", u.ok(u.run("cluster", "trust", "get", "prod")).out)
 	u.golden("join_command_possession", u.ok(u.run("cluster", "join-command", "prod/n7", "--method", "possession")).out)
 	u.golden("request_list", u.ok(u.run("node", "list", "--pending")).out)
 	u.exits(4, u.run("node", "approve", "prod/n7", "--yes"))
-	u.exits(4, u.run("request", "get", "nobody"))
+	u.exits(4, u.run("node", "join-request", "get", "nobody"))
 
 	var d struct {
 		Anchors []struct{ Kind, SHA256 string }
 	}
-	if err := json.Unmarshal([]byte(u.ok(u.run("trust", "get", "prod", "-o", "json")).out), &d); err != nil || len(d.Anchors) != 2 {
+	if err := json.Unmarshal([]byte(u.ok(u.run("cluster", "trust", "get", "prod", "-o", "json")).out), &d); err != nil || len(d.Anchors) != 2 {
 		t.Fatalf("%+v, %v", d, err)
 	}
-	u.exits(4, u.run("trust", "anchor-remove", "prod", d.Anchors[0].SHA256, "--reason", "x", "--dry-run")) // CSM's own anchor cannot be removed this way
-	remove := []string{"trust", "anchor-remove", "prod", d.Anchors[1].SHA256[:12], "--reason", "all have joined"}
+	// CSM's own anchor cannot be removed this way
+	u.exits(4, u.run("cluster", "trust", "remove-anchor", "prod", d.Anchors[0].SHA256, "--reason", "x", "--dry-run"))
+	remove := []string{"cluster", "trust", "remove-anchor", "prod", d.Anchors[1].SHA256[:12], "--reason", "all have joined"}
 	u.exits(3, u.run(append(remove, "--yes")...))
 	plan := regexp.MustCompile(`--plan ([0-9a-f]{16})`).FindStringSubmatch(u.ok(u.run(append(remove, "--dry-run")...)).err)
 	if plan == nil {
@@ -273,7 +274,7 @@ func TestAClusterIsLetGoWithAHandOverFile(t *testing.T) {
 	u.exits(3, u.run(append(onboard, "--yes")...))
 	u.ok(u.run(append(onboard, "--plan", planOf(onboard...))...))
 	file := filepath.Join(t.TempDir(), "handover.json")
-	release := []string{"cluster", "release", "prod", "--reason", "goes to team B", "--to", file}
+	release := []string{"cluster", "release", "prod", "--reason", "goes to team B", "--out", file}
 	u.exits(3, u.run(append(release, "--yes")...))
 	if _, err := os.Stat(file); err == nil {
 		t.Fatal("a release that was refused left its file")
@@ -328,7 +329,7 @@ func TestContextsAreKeptAndChosen(t *testing.T) {
 func TestControllersJoinByTokenAndApproval(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
-	u.golden("system_join_token", u.ok(u.run("system", "join-token", "--controller", "csm4")).out)
+	u.golden("system_join_token", u.ok(u.run("system", "join-command", "--controller", "csm4")).out)
 	u.w.Quorum.Pending("csm4", strings.Repeat("ab", 32))
 	u.golden("system_controllers", u.ok(u.run("system", "controllers")).out)
 	u.exits(3, u.run("system", "approve", "csm4", "--fingerprint", strings.Repeat("00", 32)))
@@ -468,11 +469,11 @@ func TestAnEmergencyNeedsThePlanAndSaysWhoIsLeftOut(t *testing.T) {
 	u := newUser(t)
 	u.w.Cluster("prod")
 	u.w.Join("tenants/default/clusters/prod", "n1")
-	u.exits(3, u.run("emergency", "reissue", "-c", "prod", "--reason", "x", "--yes"))
-	plan := u.ok(u.run("emergency", "reissue", "-c", "prod", "--reason", "x", "--dry-run"))
+	u.exits(3, u.run("cluster", "reissue", "-c", "prod", "--reason", "x", "--yes"))
+	plan := u.ok(u.run("cluster", "reissue", "-c", "prod", "--reason", "x", "--dry-run"))
 	hash := strings.TrimSuffix(strings.Fields(plan.err)[1], ":")
-	u.exits(6, u.run("emergency", "reissue", "-c", "prod", "--reason", "x", "--plan", "0000"))
-	if r := u.exits(8, u.run("emergency", "reissue", "-c", "prod", "--reason", "x", "--plan", hash, "--each",
+	u.exits(6, u.run("cluster", "reissue", "-c", "prod", "--reason", "x", "--plan", "0000"))
+	if r := u.exits(8, u.run("cluster", "reissue", "-c", "prod", "--reason", "x", "--plan", hash, "--each",
 		"1s")); !strings.Contains(r.out, "failed") || !strings.Contains(r.err, "Do NOT restart") {
 		t.Errorf("%s %s", r.out, r.err)
 	}

@@ -55,7 +55,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/rulescli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
-	"github.com/cassandra-security-manager/csm/internal/spelling"
 )
 
 // Root returns the csm command with all its subcommands.
@@ -102,7 +101,6 @@ func Root() *cobra.Command {
 	acceptClusters(root, false)
 	useOverview(root)
 	addSuggestions(root)
-	spelling.Keep(root)
 	return root
 }
 

@@ -32,12 +32,12 @@ rules:
 func (u user) findings(rule string) []string {
 	u.t.Helper()
 	u.w.RunLoop("assess compliance")
-	return strings.Fields(u.ok(u.run("finding", "list", "--rule", rule, "-o", "name")).out)
+	return strings.Fields(u.ok(u.run("compliance", "finding", "list", "--rule", rule, "-o", "name")).out)
 }
 
 func (u user) remediations(state string) int {
 	u.t.Helper()
-	return strings.Count(u.ok(u.run("finding", "remediations")).out, " "+state+" ")
+	return strings.Count(u.ok(u.run("compliance", "finding", "remediations")).out, " "+state+" ")
 }
 
 func TestARingDoesNotMeetCNSAAndUnreportedSettingsAreUnknown(t *testing.T) {
@@ -56,7 +56,7 @@ func TestARingDoesNotMeetCNSAAndUnreportedSettingsAreUnknown(t *testing.T) {
 	u.says(4, u.run("compliance", "status", "pci"), "pci-dss")
 	u.says(2, u.run("compliance", "profile", "set", "ours", "--yes", "-f",
 		u.file("bad.yaml", "title: Ours\nrules:\n  - {id: a, title: A, subject: node, require: node.verison == 1}\n")), "bad.yaml:3")
-	u.says(2, u.run("compliance", "configure", "--enforce", "pci", "--yes"), "pci-dss")
+	u.says(2, u.run("compliance", "settings", "--enforce", "pci", "--yes"), "pci-dss")
 	if len(u.findings("node-verifies-post-quantum")) != 0 || len(u.findings("node-authentication")) != 1 {
 		t.Error("only the baseline raises findings at first")
 	}
@@ -67,10 +67,10 @@ func TestAutomaticRemediesObeyFreezesExceptionsAndTheBudget(t *testing.T) {
 	u := newUser(t)
 	found := u.withFindings(5)
 	u.oneAuditEntry("--action", "finding.open")
-	u.says(0, u.run("finding", "accept", found[0], "--for", "30d", "--reason", "pilot"), "accepted", "pilot")
-	u.exits(2, u.run("finding", "accept", found[1], "--for", "400d", "--reason", "for ever"))
-	u.says(0, u.run("finding", "assign", found[1], "payments"), "payments")
-	u.ok(u.run("compliance", "configure", "--automatic", "revoke", "--budget", "3", "--yes"))
+	u.says(0, u.run("compliance", "finding", "accept", found[0], "--ttl", "30d", "--reason", "pilot"), "accepted", "pilot")
+	u.exits(2, u.run("compliance", "finding", "accept", found[1], "--ttl", "400d", "--reason", "for ever"))
+	u.says(0, u.run("compliance", "finding", "assign", found[1], "payments"), "payments")
+	u.ok(u.run("compliance", "settings", "--automatic", "revoke", "--budget", "3", "--yes"))
 	automate := func(want int) {
 		t.Helper()
 		for range 6 {
@@ -82,7 +82,7 @@ func TestAutomaticRemediesObeyFreezesExceptionsAndTheBudget(t *testing.T) {
 	}
 	u.must(u.w.Fleet.Freeze(t.Context(), "tenants/default", "audit week", time.Time{}, "ada"))
 	automate(0)
-	u.says(3, u.run("finding", "remediate", found[1], "--yes"), "frozen")
+	u.says(3, u.run("compliance", "finding", "remediate", found[1], "--yes"), "frozen")
 	u.must(u.w.Fleet.Unfreeze(t.Context(), "tenants/default", "over", "ada"))
 	automate(3)
 	u.w.Pass(25 * time.Hour)
@@ -98,16 +98,16 @@ func TestARemedyCanNeedApproval(t *testing.T) {
 	t.Parallel()
 	ada, sam := withApprover(t, "--action", "remediate")
 	finding := ada.withFindings(1)[0]
-	ada.says(0, ada.run("compliance", "configure", "--automatic", "revoke", "--yes"), "none runs automatically")
+	ada.says(0, ada.run("compliance", "settings", "--automatic", "revoke", "--yes"), "none runs automatically")
 	ada.w.RunLoop("start remediations")
 	viewer := ada.holding("vic", "viewer", "tenants/default")
-	viewer.exits(3, viewer.run("finding", "remediate", finding, "--yes"))
-	id := ada.pending(ada.run("finding", "remediate", finding, "--yes"))
+	viewer.exits(3, viewer.run("compliance", "finding", "remediate", finding, "--yes"))
+	id := ada.pending(ada.run("compliance", "finding", "remediate", finding, "--yes"))
 	if ada.remediations("succeeded") != 0 {
 		t.Fatal("the remedy ran without approval")
 	}
 	sam.ok(sam.run("approval", "approve", id, "--yes"))
-	ada.says(0, ada.run("finding", "remediate", finding, "--yes"), "succeeded")
+	ada.says(0, ada.run("compliance", "finding", "remediate", finding, "--yes"), "succeeded")
 }
 
 func TestTheFirstFailureStopsAutomaticRemedies(t *testing.T) {
@@ -117,7 +117,7 @@ func TestTheFirstFailureStopsAutomaticRemedies(t *testing.T) {
 	u.ok(u.run("compliance", "profile", "set", "ring", "--yes", "-f", u.file("ring.yaml",
 		"title: Ring\nrules: [{id: all, title: All, subject: ring, severity: high, require: 'false', actions: [rollout]}]\n")))
 	u.withFindings(1)
-	u.ok(u.run("compliance", "configure", "--automatic", "rollout,revoke", "--yes"))
+	u.ok(u.run("compliance", "settings", "--automatic", "rollout,revoke", "--yes"))
 	step := func() {
 		u.w.RunLoop("follow remediations")
 		u.w.RunLoop("start remediations")
@@ -125,16 +125,16 @@ func TestTheFirstFailureStopsAutomaticRemedies(t *testing.T) {
 	step()
 	step()
 	if u.remediations("running") != 1 || u.remediations("succeeded") != 0 {
-		t.Fatalf("one rollout should run alone:\n%s", u.run("finding", "remediations").out)
+		t.Fatalf("one rollout should run alone:\n%s", u.run("compliance", "finding", "remediations").out)
 	}
 	rollouts, err := u.w.Rollouts.List(t.Context(), "tenants/default/clusters/-", 1)
 	u.must(err)
 	u.must(u.w.Rollouts.Set(t.Context(), rollouts[0].Name, "abort", "test", "ada"))
 	step()
 	if u.remediations("failed") != 1 || u.remediations("succeeded") != 0 {
-		t.Fatalf("the failure should stop the revocation:\n%s", u.run("finding", "remediations").out)
+		t.Fatalf("the failure should stop the revocation:\n%s", u.run("compliance", "finding", "remediations").out)
 	}
-	u.says(0, u.run("compliance", "configure"), "csm compliance resume")
+	u.says(0, u.run("compliance", "settings"), "csm compliance resume")
 	u.ok(u.run("compliance", "resume"))
 	if step(); u.remediations("succeeded") != 1 {
 		t.Error("nothing ran after the resume")
@@ -147,12 +147,12 @@ func TestAProfileIsShownAndDeletedWithItsFindings(t *testing.T) {
 	finding := u.withFindings(1)[0]
 	u.prints(0, "compliance profile list", "baseline", "pci-dss", "ours")
 	u.prints(0, "compliance profile get ours", "id: no-test")
-	u.prints(0, "finding accept "+finding+" --for 30d --reason pilot")
-	u.prints(0, "finding get "+finding, "accepted", "pilot", "No test names")
-	u.prints(0, "finding reopen "+finding, "open")
-	u.omits("finding get "+finding, "pilot")
+	u.prints(0, "compliance finding accept "+finding+" --ttl 30d --reason pilot")
+	u.prints(0, "compliance finding get "+finding, "accepted", "pilot", "No test names")
+	u.prints(0, "compliance finding reopen "+finding, "open")
+	u.omits("compliance finding get "+finding, "pilot")
 	u.prints(0, "compliance profile delete ours --yes")
 	u.prints(4, "compliance profile get ours")
 	u.prints(0, "compliance assess")
-	u.omits("finding list", "ours.no-test")
+	u.omits("compliance finding list", "ours.no-test")
 }

@@ -46,7 +46,7 @@ func TestRolesAreAppliedRepairedAndDropped(t *testing.T) {
 
 	ring.answer("REVOKE 'shop_reader' FROM 'alice'", 0)
 	u.prints(10, "db check", "roles changed outside CSM: 1")
-	u.prints(0, "db role alice", "GRANT 'shop_reader' TO 'alice'")
+	u.prints(0, "db roles alice", "GRANT 'shop_reader' TO 'alice'")
 	u.prints(0, "db apply --yes")
 	u.prints(0, "db check")
 
@@ -119,12 +119,12 @@ func TestAnExistingRoleIsAdoptedAndConfirmationsNameWhoLosesAccess(t *testing.T)
 	ring.mu.Lock()
 	ring.roles["dashboard"] = &cassandraRole{login: true, memberOf: []string{"carl"}}
 	ring.mu.Unlock()
-	u.prints(0, "app register orders")
+	u.prints(0, "app create orders")
 	u.prints(0, "bundle create orders --role shop_reader --out ~/orders.zip")
 	exported := u.file("all.yaml", u.prints(0, "db export", "name: dashboard", `"cassandra" is left out`))
 	u.prints(0, "db plan -f "+exported, "no changes")
 	u.prints(0, "db apply --yes -f "+exported)
-	u.prints(0, "db role dashboard", "active")
+	u.prints(0, "db roles dashboard", "active")
 
 	const loss = `the login "dashboard" loses SELECT ON KEYSPACE "shop"`
 	u.prints(0, "db apply --dry-run -f "+u.file("none.yaml", "roles: []"), loss, "of the bundle orders-prod loses SELECT")
@@ -134,7 +134,7 @@ func TestAnExistingRoleIsAdoptedAndConfirmationsNameWhoLosesAccess(t *testing.T)
 
 	u.prints(0, "db apply --yes -f ~/roles.yaml", "stops managing")
 	u.awaits("audit search -o json", "database-role.hand-back")
-	if u.prints(4, "db role dashboard"); !ring.has("dashboard") {
+	if u.prints(4, "db roles dashboard"); !ring.has("dashboard") {
 		t.Error("the role that was handed back is dropped")
 	}
 }
@@ -159,7 +159,7 @@ func TestTemporaryAccessNeedsAnApprovalAndEndsEarly(t *testing.T) {
 	t.Parallel()
 	ada, ring := withDatabase(t)
 	sam := ada.holding("sam", "security-officer", "tenants/default")
-	const request = "db access request --role shop_reader --for 2h --reason incident --out ~/access.zip"
+	const request = "db access request --role shop_reader --ttl 2h --reason incident --out ~/access.zip"
 	id := ada.pending(ada.run(ada.words(request)...))
 	sam.prints(0, "approval approve "+id+" --yes")
 	ada.prints(0, request, "access.zip")
@@ -180,7 +180,7 @@ func TestABundleIsCreatedRenewedDownloadedAndRevoked(t *testing.T) {
 	u, ring := withDatabase(t)
 	u.w.StartLoop("end bundles")
 	u.prints(0, "user create bob --no-password")
-	u.prints(0, "app register orders --owner user:bob")
+	u.prints(0, "app create orders --owner user:bob")
 	u.prints(0, "app get orders", "user:bob")
 	u.prints(0, "bundle create orders --role shop_reader --out ~/first.zip", "first.zip")
 	u.prints(0, "inventory expiries --kind bundle", "bundle orders-prod", "person")
@@ -191,7 +191,7 @@ func TestABundleIsCreatedRenewedDownloadedAndRevoked(t *testing.T) {
 		t.Errorf("the ring lacks the role %s", role)
 	}
 	link := u.prints(0, "bundle renew orders-prod --link", u.w.Server.URL)
-	if u.prints(0, "bundle link orders-prod --for 8h", u.w.Server.URL) == link {
+	if u.prints(0, "bundle link orders-prod --ttl 8h", u.w.Server.URL) == link {
 		t.Error("the link was not replaced")
 	}
 	u.prints(0, "bundle download orders-prod --out ~/second.zip", "second.zip")

@@ -13,7 +13,7 @@ import (
 // withKey returns a shell that uses a new API key, and the key's ID.
 func (u user) withKey(flags string, parts ...string) (user, string) {
 	u.t.Helper()
-	program, key := u.anonymous(), strings.TrimSpace(u.prints(0, "apikey create test "+flags, parts...))
+	program, key := u.anonymous(), strings.TrimSpace(u.prints(0, "user apikey create test "+flags, parts...))
 	program.env["CSM_API_KEY"] = key
 	return program, strings.Split(key, "_")[1]
 }
@@ -24,7 +24,7 @@ func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
 	job, issuer := ada.pipeline("viewer")
 	ada.prints(0, "user create ci --no-password")
 	ada.prints(0, "access grant administrator ci --system")
-	const update, capped = "trust-rule update deploy --ttl 2h", "expires with your own credential"
+	const update, capped = "access trust-rule update deploy --ttl 2h", "expires with your own credential"
 	limited, _ := ada.withKey("--user ci --scope tenants/default")
 	limited.prints(3, update, "an API key with limits")
 
@@ -35,7 +35,7 @@ func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
 	child.typing(password).prints(3, "user create puppet --password-stdin", "only a person")
 	logIn := func(code int, parts ...string) string {
 		token := job.file("token", issuer.Token(t, pipelineClaims("acme/orders", "csm")))
-		return strings.TrimSpace(job.prints(code, "trust-rule login deploy --id-token-file "+token, parts...))
+		return strings.TrimSpace(job.prints(code, "access trust-rule login deploy --id-token-file "+token, parts...))
 	}
 	job.env["CSM_API_KEY"] = logIn(0)
 	ada.w.Pass(time.Hour)
@@ -46,9 +46,9 @@ func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
 	logIn(0)
 
 	helpdesk := ada.holderWithoutRole("helpdesk")
-	ada.prints(0, "role create helpdesk --system --allow user:*,apiKey:create")
+	ada.prints(0, "access role create helpdesk --system --allow user:*,apiKey:create")
 	ada.prints(0, "access grant helpdesk certificate:helpdesk --system")
-	for _, line := range []string{"user link ci", "apikey create x --user ci", "user reset-mfa ci --yes", "user password ci --password-stdin"} {
+	for _, line := range []string{"user link ci", "user apikey create x --user ci", "user reset-mfa ci --yes", "user password ci --password-stdin"} {
 		helpdesk.typing(password).prints(3, line, "cannot pass on")
 	}
 }
@@ -80,12 +80,12 @@ func TestANewTrustRuleRunsNoScheduleOfItsNamesake(t *testing.T) {
 	ada := newUser(t)
 	job, issuer := ada.pipeline("administrator")
 	token := job.file("token", issuer.Token(t, pipelineClaims("acme/orders", "csm")))
-	job.env["CSM_API_KEY"] = strings.TrimSpace(job.prints(0, "trust-rule login deploy --id-token-file "+token))
+	job.env["CSM_API_KEY"] = strings.TrimSpace(job.prints(0, "access trust-rule login deploy --id-token-file "+token))
 	job.prints(0, "report schedule set daily --report expiry --every day")
-	ada.prints(0, "trust-rule update deploy --ttl 2h")
+	ada.prints(0, "access trust-rule update deploy --ttl 2h")
 	ada.runSchedules()
 	ada.omits("report schedule list -o json", "problem")
-	ada.prints(0, "trust-rule delete deploy --yes")
+	ada.prints(0, "access trust-rule delete deploy --yes")
 	ada.pipeline("administrator")
 	ada.runSchedules()
 	ada.prints(0, "report schedule list -o json", "must be saved again")
@@ -102,7 +102,7 @@ func TestThePlanListsThePodRulesAndChannelsThatAUserMadeOrChanged(t *testing.T) 
 		ada.prints(0, "access grant administrator "+name+" --system")
 		u, _ := ada.withKey("--user " + name)
 		u.prints(0, "notify "+step[1])
-		u.prints(0, "pod-rule set dc1 -c prod --yes --service-account cassandra --network 10.244.0.0/16 --namespace "+name+
+		u.prints(0, "cluster pod-rule set dc1 -c prod --yes --service-account cassandra --network 10.244.0.0/16 --namespace "+name+
 			" --issuer "+pods.URL+" --keys "+u.file("keys.json", pods.JWKS))
 	}
 	for _, name := range []string{"maker", "editor"} {
@@ -137,7 +137,7 @@ func TestThePlanListsWhatOutlivesAUserAndANamesakeInheritsNothing(t *testing.T) 
 	program.prints(0, "acme key create web")
 	program.prints(0, "cluster join-command prod/n1 --ip 10.0.0.7")
 	_, other := program.withKey("--user ci")
-	bob.prints(0, "apikey delete --orphan "+first+" --yes")
+	bob.prints(0, "user apikey delete --orphan "+first+" --yes")
 	_, own := bob.withKey("")
 	ada.prints(0, "access grant operator apikey:"+own)
 	for _, verb := range []string{"disable", "delete"} {
@@ -162,7 +162,7 @@ func TestTemporaryAccessEndsWithItsUser(t *testing.T) {
 	ada.prints(0, "user create bob --no-password")
 	ada.prints(0, "access grant administrator bob")
 	bob, _ := ada.withKey("--user bob")
-	const request = "db access request -c prod --role shop_reader --for 2h --reason incident --out ~/access.zip"
+	const request = "db access request -c prod --role shop_reader --ttl 2h --reason incident --out ~/access.zip"
 	id := bob.pending(bob.run(bob.words(request)...))
 	ada.prints(0, "approval approve "+id+" --yes")
 	bob.prints(0, request)

@@ -14,7 +14,7 @@ func TestADrillThatCannotBeIsRefusedBeforeAnythingIsDone(t *testing.T) {
 	u.w.Join("tenants/default/clusters/prod", "n1")
 	u.ok(u.run("ca", "create", "root-2028"))
 	ask := func(more ...string) result {
-		return u.run(append([]string{"drill", "rotation", "-c", "prod", "--reason", "spring"}, more...)...)
+		return u.run(append([]string{"system", "drill", "run", "rotation", "-c", "prod", "--reason", "spring"}, more...)...)
 	}
 	for reason, more := range map[string][]string{
 		"no CA is named":                  {},

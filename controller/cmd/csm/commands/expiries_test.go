@@ -127,8 +127,8 @@ func TestAPersonRenewsTheTrustRuleOfAProgram(t *testing.T) {
 	ada.prints(0, "user create ci --no-password")
 	ada.prints(0, "access grant administrator ci --system")
 	program, _ := ada.withKey("--user ci")
-	program.prints(0, "trust-rule update deploy --ttl 2h")
-	const remedy = "trust-rule update deploy -T default"
+	program.prints(0, "access trust-rule update deploy --ttl 2h")
+	const remedy = "access trust-rule update deploy -T default"
 	ada.prints(0, "inventory expiries --kind trust-rule -o wide", "user:ci", remedy)
 	ada.prints(0, remedy)
 	ada.omits("inventory expiries --kind trust-rule", "trust rule")
@@ -158,7 +158,7 @@ func TestAKeyInUseAlertsItsOwnerUntilItIsDeleted(t *testing.T) {
 	program.prints(0, "whoami")
 	ada.passDays(20)
 	ada.wantExpiryWarning(name, "error")
-	ada.prints(0, "apikey delete "+id)
+	ada.prints(0, "user apikey delete "+id)
 	ada.settleAlerts()
 	ada.omits("notify alerts", "API key")
 	ada.prints(0, "notify replay system/ci --since 60d --yes")
@@ -188,7 +188,7 @@ func TestTheListOfExpiriesShowsOnlyWhatTheCallerMayRead(t *testing.T) {
 	ada.prints(0, "user create ci --no-password")
 	ada.prints(0, "access grant viewer ci --ttl 14d")
 	ada.withKey("--user ci")
-	ada.prints(0, "finding accept "+ada.withFindings(1)[0]+" --for 30d --reason later")
+	ada.prints(0, "compliance finding accept "+ada.withFindings(1)[0]+" --ttl 30d --reason later")
 	ada.prints(0, "inventory expiries -o wide", "root CA system/", "issuing CA internal/", "certificate of node n1", "join token",
 		"certificate login of ada", "account of ci", "role viewer of user:ci", `API key "test"`, "exception to the rule ours.no-test")
 	if got := ada.prints(0, "inventory expiries --owner user:ci --renewed-by person --expires-within 20d"); strings.Count(got, "\n") != 2 {

@@ -62,9 +62,9 @@ func TestTheOwnerOfAScanOwnsTheAlertOfItsPorts(t *testing.T) {
 	server.StartTLS()
 	defer server.Close()
 	host, port, _ := strings.Cut(server.Listener.Addr().String(), ":")
-	u.prints(0, "scan allow "+host+"/32 --yes")
-	u.prints(0, "scan create lab "+host+" --owner group:dba --ports "+port)
-	u.prints(0, "scan run lab")
+	u.prints(0, "inventory scan allow "+host+"/32 --yes")
+	u.prints(0, "inventory scan create lab "+host+" --owner group:dba --ports "+port)
+	u.prints(0, "inventory scan run lab")
 	u.must(u.w.Env.Jobs.Claim(t.Context()))
 	u.w.WaitForJobs()
 	u.prints(0, "inventory expiries --owner group:dba", "scan lab")
@@ -79,7 +79,7 @@ func TestTheOwnerOfAScanOwnsTheAlertOfItsPorts(t *testing.T) {
 func TestAnAttestationAlertsUntilItIsRepeated(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
-	const attest = "compliance attest pci-dss 7.2.4 --for 20d --evidence SEC-412"
+	const attest = "compliance attest pci-dss 7.2.4 --ttl 20d --evidence SEC-412"
 	u.prints(0, quickAlerts)
 	u.prints(0, "compliance assess")
 	u.prints(0, attest)

@@ -35,29 +35,29 @@ func (u user) installNode(cluster, node string) {
 func TestForecastNamesAPolicyThatStartsLaterAndChangesNothing(t *testing.T) {
 	t.Parallel()
 	u, _ := newForecastUser(t)
-	u.wantText(u.ok(u.run("forecast")).out, "within 30 days: 0")
-	u.wantText(u.ok(u.run("forecast", "capacity")).err, "No renewal is due")
-	u.wantText(u.ok(u.run("forecast", "anomalies")).out, "still learning")
-	u.exits(2, u.run("forecast", "--days", "0"))
-	u.exits(2, u.run("forecast", "capacty"))
-	u.exits(4, u.run("forecast", "--tenant", "defualt"))
-	u.wantText(u.ok(u.run("forecast", "accuracy")).out, "PRECISION", "baseline")
+	u.wantText(u.ok(u.run("inventory", "forecast")).out, "within 30 days: 0")
+	u.wantText(u.ok(u.run("inventory", "forecast", "capacity")).err, "No renewal is due")
+	u.wantText(u.ok(u.run("inventory", "forecast", "anomalies")).out, "still learning")
+	u.exits(2, u.run("inventory", "forecast", "--days", "0"))
+	u.exits(2, u.run("inventory", "forecast", "capacty"))
+	u.exits(4, u.run("inventory", "forecast", "--tenant", "defualt"))
+	u.wantText(u.ok(u.run("inventory", "forecast", "accuracy")).out, "PRECISION", "baseline")
 
 	prod := u.w.Cluster("prod")
 	u.installNode(prod, "n1")
 	u.installNode(prod, "n2")
-	u.wantText(u.ok(u.run("forecast", "renewals", "--days", "90", "--all")).out, "passes   prod/n1", "Pass: 2.")
+	u.wantText(u.ok(u.run("inventory", "forecast", "renewals", "--days", "90", "--all")).out, "passes   prod/n1", "Pass: 2.")
 	policy := filepath.Join(t.TempDir(), "policy.yaml")
 	text := fmt.Sprintf("rules:\n  - name: sunset\n    deny: node.name == 'n2' && now > timestamp('%s')\n"+
 		"    message: n2 is retired\n    remedy: ask the DBA\n", u.w.Log.Clock.Now().AddDate(0, 0, 20).UTC().Format(time.RFC3339))
 	if err := os.WriteFile(policy, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	u.ok(u.run("policy", "set", "sunset", "-f", policy))
+	u.ok(u.run("certificate", "policy", "set", "sunset", "-f", policy))
 
 	applied := u.w.Log.Store.Applied()
-	u.wantText(u.exits(10, u.run("forecast", "--days", "90")).out, "fails    prod/n2", "n2 is retired", "ask the DBA", "Pass: 1.")
-	u.wantText(u.ok(u.run("forecast", "capacity")).out, "system/controllers/csm1", "needs 4 days")
+	u.wantText(u.exits(10, u.run("inventory", "forecast", "--days", "90")).out, "fails    prod/n2", "n2 is retired", "ask the DBA", "Pass: 1.")
+	u.wantText(u.ok(u.run("inventory", "forecast", "capacity")).out, "system/controllers/csm1", "needs 4 days")
 	if u.w.Log.Store.Applied() != applied {
 		t.Error("a forecast wrote to the log")
 	}
@@ -137,8 +137,8 @@ func TestABurstRaisesOneSecurityEventAcrossLeadersAndGaps(t *testing.T) {
 	}
 	interval("no-such-tenant", 5, 0)
 	u.w.Pass(0)
-	u.wantText(u.ok(u.run("forecast", "anomalies")).out, "tenants/default", "refusals", "900")
-	out := u.ok(u.run("forecast", "anomalies", "-o", "json")).out
+	u.wantText(u.ok(u.run("inventory", "forecast", "anomalies")).out, "tenants/default", "refusals", "900")
+	out := u.ok(u.run("inventory", "forecast", "anomalies", "-o", "json")).out
 	if err := json.Unmarshal([]byte(out), &rates); err != nil || rates.Learning || strings.Contains(out, "no-such-tenant") {
 		t.Errorf("%v: %.300s", err, out)
 	}

@@ -33,7 +33,7 @@ func TestAGatewayShowsWhatItsRingLacks(t *testing.T) {
 	u := newUser(t)
 	prod := u.w.Cluster("prod")
 	u.wantText(u.ok(u.run("gateway", "create", "prod/main", "--host", "CQL.example.com")).out, "cql.example.com:29042", "noNodes")
-	u.wantText(u.exits(3, u.run("cluster", "forget", "prod", "--reason", "test", "--dry-run")).err, "csm gateway delete")
+	u.wantText(u.exits(3, u.run("cluster", "delete", "prod", "--reason", "test", "--dry-run")).err, "csm gateway delete")
 
 	a := u.servingNode(prod, "n1", "dc1")
 	u.wantText(u.ok(u.run("gateway", "get", "main", "-c", "prod")).out, "needsRollout", "10.0.0.1:9042", "csm rollout plan -c prod")
@@ -78,7 +78,7 @@ func TestAGatewayThatCannotWorkIsRefused(t *testing.T) {
 	if err := os.WriteFile(policy, []byte(nodesInExample), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	u.ok(u.run("policy", "set", "nodes", "-f", policy, "--yes"))
+	u.ok(u.run("certificate", "policy", "set", "nodes", "-f", policy, "--yes"))
 	u.wantText(u.exits(3, create("prod/public", "cql.example.org")).err, "prod/n1 would get no certificate with the name cql.example.org")
 }
 

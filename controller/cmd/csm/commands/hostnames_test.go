@@ -28,7 +28,7 @@ func TestKeepNamesAddsAVerifiedHostNameUnlessAPolicyForbidsIt(t *testing.T) {
 	if err := os.WriteFile(policy, []byte(nodesInExample), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	u.ok(u.run("policy", "set", "nodes", "-f", policy, "--yes"))
+	u.ok(u.run("certificate", "policy", "set", "nodes", "-f", policy, "--yes"))
 	u.explains(u.ok(u.run("cluster", "keep-names", "prod", "--yes")), "CSM may not certify localhost")
 	if got := u.ok(u.run("node", "list", "-o", "wide")).out; strings.Contains(got, "localhost") {
 		t.Errorf("got the nodes\n%s\nwant none with the name localhost", got)

@@ -70,7 +70,9 @@ func TestAnImportTakesAnyNumberOfCertificates(t *testing.T) {
 func TestAFileIsSentAsTypedOrRefused(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
-	set := func(text string) result { return u.run("template", "set", "t", "-f", u.file("mine.yaml", text)) }
+	set := func(text string) result {
+		return u.run("certificate", "template", "set", "t", "-f", u.file("mine.yaml", text))
+	}
 	u.says(2, set("base: server\nsubject: {locality: K\xf6ln}\n"), "mine.yaml:2: this line is not UTF-8")
 	u.says(2, set("base: server\nusage: x\n"), "mine.yaml:2: usage: unknown key")
 	u.says(2, set("base: server\n#"+strings.Repeat("x", 40<<10)), "mine.yaml is larger than the 32 KiB")
@@ -80,8 +82,8 @@ func TestAFileIsSentAsTypedOrRefused(t *testing.T) {
 		utf16 += string([]byte{byte(c), 0})
 	}
 	u.ok(set(utf16))
-	u.says(0, u.run("template", "get", "t"), "locality: Köln")
+	u.says(0, u.run("certificate", "template", "get", "t"), "locality: Köln")
 
 	fromNotepad := u.file("notepad.yaml", "\ufeffbase: server\r\nsubject: {locality: Köln}\r\n")
-	u.ok(u.run("template", "diff", "t", "-f", fromNotepad))
+	u.ok(u.run("certificate", "template", "diff", "t", "-f", fromNotepad))
 }

@@ -16,10 +16,10 @@ func TestASecretIsSplitAndJoinedOffline(t *testing.T) {
 	t.Parallel()
 	u := newOfflineUser(t)
 	u.typing("open sesame").prints(0, "key split --need 2 --of 3 --out-dir ~/")
-	if secret := u.prints(0, "key join ~/share-3.txt ~/share-1.txt"); strings.TrimSpace(secret) != "open sesame" {
+	if secret := u.prints(0, "key combine ~/share-3.txt ~/share-1.txt"); strings.TrimSpace(secret) != "open sesame" {
 		t.Errorf("the shares give %q", secret)
 	}
-	u.prints(2, "key join ~/share-2.txt ~/share-2.txt")
+	u.prints(2, "key combine ~/share-2.txt ~/share-2.txt")
 }
 
 func TestTheKeysThatProtectAllOthersAreReplaced(t *testing.T) {

@@ -200,7 +200,7 @@ func (v kindViews) wantTenantsApart(c health.Condition) {
 		v.t.Errorf("the tenant's administrator sees it: got %t, want %t", got, !ofSystem)
 	}
 	if ofSystem {
-		v.prints(2, "notify silence add known -c prod --until 1h --reason known --alert "+c.Type, "belongs to no tenant")
+		v.prints(2, "notify silence create known -c prod --until 1h --reason known --alert "+c.Type, "belongs to no tenant")
 	}
 }
 

@@ -39,7 +39,7 @@ func TestDisablingAUserEndsThePersonForGood(t *testing.T) {
 	child, _ := own.withKey("--user ci")
 	grandchild, _ := child.withKey("--user ci")
 	certificate.prints(0, "cluster join-command prod/n1 --ip 10.0.0.7")
-	certificate.prints(0, "system join-token create")
+	certificate.prints(0, "system join-command create")
 	certificate.prints(0, "user link ci")
 
 	ada.prints(0, "user disable bob --dry-run", "ends: the same person's account certificate:bob", "ends: the same person's account user:robert",

@@ -66,7 +66,7 @@ func TestAViewerChecksAndChangesNothing(t *testing.T) {
 	if r := u.run("doctor"); r.code != 0 && r.code != 10 || strings.Contains(r.out, "permission") {
 		t.Errorf("doctor: %d %s %s", r.code, r.out, r.err)
 	}
-	for _, args := range [][]string{{"cluster", "create", "x", "--ca", "internal"}, {"system", "join-token", "--reason", "x"},
+	for _, args := range [][]string{{"cluster", "create", "x", "--ca", "internal"}, {"system", "join-command", "--reason", "x"},
 		{"status", "--verify"}, {"backup", "list"},
 		{"cluster", "join-command", "n1", "-c", "prod", "--dns", "n1.example", "--dry-run"}} {
 		r := u.exits(3, u.run(args...))

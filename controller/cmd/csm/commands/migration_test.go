@@ -28,7 +28,7 @@ func TestAMigrationIsPlannedExportedStartedAndStopped(t *testing.T) {
 	u.exits(4, u.run(migration("status")...))
 
 	dir := t.TempDir()
-	plan := u.ok(u.run(migration("plan", "--out", dir)...)).out
+	plan := u.ok(u.run(migration("plan", "--out-dir", dir)...)).out
 	for _, want := range []string{"n1 (you edit, you restart)", "server_encryption_options.internode_encryption: none -> all",
 		"begins when no plaintext client is seen for 24h"} {
 		if !strings.Contains(plan, want) {
@@ -50,14 +50,14 @@ func TestAMigrationIsPlannedExportedStartedAndStopped(t *testing.T) {
 	u.exits(2, u.run(migration("resume", "--reason", "test", "--yes", "--allow-client", "billing")...))
 	u.ok(u.run(migration("pause", "--reason", "pager")...))
 	u.exits(9, u.run(migration("status", "--wait")...))
-	u.exits(3, u.run(migration("back", "--reason", "test")...)) // not confirmed
+	u.exits(3, u.run(migration("rollback", "--reason", "test")...)) // not confirmed
 	u.prints(0, "migration resume prod --reason over --allow-client all --dry-run", "checks no client")
 	u.prints(0, "migration resume -c prod --reason over --yes")
 	u.prints(0, "migration status -c prod", "running", "about 24h left")
 	u.prints(2, "migration resume -c prod --reason hurry --yes --quiet-period soon")
 	u.prints(0, "migration resume -c prod --reason hurry --dry-run --quiet-period 3h", "may lose access unnoticed")
 	u.prints(0, "migration resume -c prod --reason hurry --yes --quiet-period 3h", "about 3h left")
-	u.prints(0, "migration back -c prod --reason latency --yes")
+	u.prints(0, "migration rollback -c prod --reason latency --yes")
 	u.prints(0, "migration status -c prod", "back")
 	u.ok(u.run(migration("abort", "--reason", "enough", "--yes")...))
 	if list := u.ok(u.run("migration", "list")).out; !strings.Contains(list, "aborted") {

@@ -34,7 +34,7 @@ func TestANodeIsSuspendedFrozenRenamedAndForgotten(t *testing.T) {
 	u.prints(0, "node set-names prod/n1 --dns db1.example --ip 10.0.0.1 --yes")
 	u.prints(0, "node get prod/n1", "db1.example")
 	u.confirms("node remove prod/n1 --reason decommissioned")
-	u.confirms("node forget prod/n1 --reason decommissioned")
+	u.confirms("node delete prod/n1 --reason decommissioned")
 	u.prints(4, "node get prod/n1")
 }
 
@@ -54,7 +54,7 @@ func TestJoinRequestsAreApprovedAndDenied(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	prod := u.w.Cluster("prod")
-	u.prints(0, "trust anchor-add prod --owner dba --expires 720h --reason old --file "+u.file("root.pem", string(u.w.ForeignCA())))
+	u.prints(0, "cluster trust add-anchor prod --owner dba --until 720h --reason old --file "+u.file("root.pem", string(u.w.ForeignCA())))
 	anchors, err := u.w.Fleet.JoinAnchors(t.Context(), prod)
 	u.must(err)
 	join := func(node string) error {
@@ -71,17 +71,17 @@ func TestJoinRequestsAreApprovedAndDenied(t *testing.T) {
 		if err := join(node); !fault.HasReason(err, "approval-pending") {
 			t.Fatalf("%s does not wait: %v", node, err)
 		}
-		return u.onlyID("request list")
+		return u.onlyID("node join-request list")
 	}
 	id := request("n1")
 	u.wantText(u.run("doctor").out, "requests to join wait")
-	u.prints(0, "request get "+id, "n1.example")
-	u.prints(0, "request approve "+id+" --reason known --yes", "approved")
+	u.prints(0, "node join-request get "+id, "n1.example")
+	u.prints(0, "node join-request approve "+id+" --reason known --yes", "approved")
 	u.must(join("n1"))
 	request("n2")
 	u.prints(0, "node approve prod/n2 --reason known --yes", "approved")
 	u.must(join("n2"))
-	u.prints(0, "request deny "+request("n3")+" --reason stranger --yes", "denied")
+	u.prints(0, "node join-request deny "+request("n3")+" --reason stranger --yes", "denied")
 	u.wantText(fmt.Sprint(join("n3")), "stranger")
 }
 
@@ -89,11 +89,11 @@ func TestAPodRuleIsSetListedAndDeleted(t *testing.T) {
 	t.Parallel()
 	u, kubernetes := newUser(t), idtokentest.New(t)
 	u.w.Cluster("prod")
-	u.prints(0, "pod-rule set dc1 -c prod --yes --namespace db --service-account cassandra --network 10.244.0.0/16 --issuer "+
+	u.prints(0, "cluster pod-rule set dc1 -c prod --yes --namespace db --service-account cassandra --network 10.244.0.0/16 --issuer "+
 		kubernetes.URL+" --keys "+u.file("keys.json", kubernetes.JWKS))
-	u.prints(0, "pod-rule list -c prod -o wide", "dc1", "cassandra", "10.244.0.0/16", kubernetes.URL)
-	u.prints(0, "pod-rule delete dc1 -c prod --yes")
-	u.omits("pod-rule list -c prod", "dc1")
+	u.prints(0, "cluster pod-rule list -c prod -o wide", "dc1", "cassandra", "10.244.0.0/16", kubernetes.URL)
+	u.prints(0, "cluster pod-rule delete dc1 -c prod --yes")
+	u.omits("cluster pod-rule list -c prod", "dc1")
 }
 
 // prove has the neighbour verify the certificate that a node serves.

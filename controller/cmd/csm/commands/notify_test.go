@@ -55,7 +55,7 @@ func TestNotifyExplainsMistakesAndNeverShowsASecret(t *testing.T) {
 			t.Errorf("%s: exit %d: %s", line, r.code, r.err)
 		}
 	}
-	u.ok(u.run("group", "add", "dba", "certificate:ada"))
+	u.ok(u.run("user", "group", "add", "dba", "certificate:ada"))
 	u.wantText(u.ok(run("rule add system/chat --owner group:dba --event alert")).out,
 		"--severity info --owner group:dba --event alert")
 	u.ok(run("rule add system/chat --event channel.update,alert:agent-away"))
@@ -89,7 +89,7 @@ func (u user) expiryAlerts(after time.Duration) string {
 func TestARenewalResolvesTheWarningOfAnApplication(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
-	u.ok(u.run("app", "register", "orders", "--owner", "certificate:ada", "--dns", "orders.example"))
+	u.ok(u.run("app", "create", "orders", "--owner", "certificate:ada", "--dns", "orders.example"))
 	issue := func(dns string) {
 		der, _ := base64.StdEncoding.DecodeString(u.w.CSR(dns))
 		csr := u.file("app.csr", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})))

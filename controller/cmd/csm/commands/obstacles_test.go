@@ -140,7 +140,7 @@ func TestAPlanSaysThatTheTemplateForbidsTheKeyThatANodeNeeds(t *testing.T) {
 	if err := os.WriteFile(file, []byte("base: node\nreplaces: {clusters: [prod]}\nkey: {algorithms: [P-384]}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	u.ok(u.run("template", "set", "ec", "-f", file, "--reason", "a test", "--yes"))
+	u.ok(u.run("certificate", "template", "set", "ec", "-f", file, "--reason", "a test", "--yes"))
 	u.explains(u.exits(10, u.run("cluster", "readiness", "prod")), "0 of 2 nodes")
 	u.explains(u.ok(u.run("rollout", "plan", "-c", "prod")), "fails: n1,n2: ", "[key-not-allowed]")
 }

@@ -115,7 +115,7 @@ func TestAddAgentWarnsOfPodsThatCannotJoin(t *testing.T) {
 	u.prints(0, add+writeManifest(t, datacenterManifest), noRule+`"db/cassandra"`)
 
 	u.w.Cluster("prod")
-	u.prints(0, "pod-rule set dc1 -c prod --namespace db --service-account cassandra --network 10.244.0.0/16 --issuer "+issuer.URL+
+	u.prints(0, "cluster pod-rule set dc1 -c prod --namespace db --service-account cassandra --network 10.244.0.0/16 --issuer "+issuer.URL+
 		" --issuer-ca "+u.file("ca.pem", issuer.CA))
 	if got := u.run(u.words(add + writeManifest(t, datacenterManifest))...).err; got != "" {
 		t.Errorf("with a rule: got %q, want no warning", got)

@@ -87,8 +87,8 @@ func TestARenamedUserKeepsEverythingAndTheOldNameNothing(t *testing.T) {
 	c := withCorp(t, true)
 	rita := c.logIn(0, "corp/rita")
 	c.prints(0, "access grant auditor corp/rita --system --ttl 7d")
-	c.prints(0, "group add night corp/rita")
-	c.prints(0, "app register orders --dns orders.example --owner corp/rita")
+	c.prints(0, "user group add night corp/rita")
+	c.prints(0, "app create orders --dns orders.example --owner corp/rita")
 	rita.prints(0, "report schedule set daily --report expiry --every day")
 	id := c.requestOf(rita)
 
@@ -102,7 +102,7 @@ func TestARenamedUserKeepsEverythingAndTheOldNameNothing(t *testing.T) {
 	c.logIn(0, "corp/rita.new").prints(3, "approval approve "+id+" --yes", "your own request")
 	c.prints(0, "access report", "user:corp/rita active none", "user:corp/rita.new active auditor system",
 		"user:corp/rita.new active administrator tenant default group:corp/dbas", "group:corp/dbas unknown")
-	for _, line := range []string{"group list", "app get orders", "approval get " + id} {
+	for _, line := range []string{"user group list", "app get orders", "approval get " + id} {
 		c.prints(0, line, "corp/rita.new")
 	}
 	c.runSchedules()
@@ -156,7 +156,7 @@ func TestTheSweepStopsWhatActsForALeaver(t *testing.T) {
 	c := withCorp(t, true)
 	rita := c.logIn(0, "corp/rita")
 	rita.prints(0, "report schedule set daily --report expiry --every day")
-	rita.prints(0, "trust-rule create deploy --issuer https://gitlab.com --claim project_id=7 --role viewer")
+	rita.prints(0, "access trust-rule create deploy --issuer https://gitlab.com --claim project_id=7 --role viewer")
 	id := c.requestOf(rita)
 	const explain = "access explain node:renew --as corp/rita"
 	c.prints(0, explain, "group:corp/dbas")

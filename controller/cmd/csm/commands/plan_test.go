@@ -49,7 +49,7 @@ func TestEveryClientGetsTheSamePlan(t *testing.T) {
 	cluster, why := u.w.Cluster("prod"), `{"reason":"x"}`
 	applied := u.w.Log.Store.Applied()
 	p := u.planOf(cluster+":forget", why)
-	u.says(0, u.run("cluster", "forget", "prod", "--reason", "x", "--dry-run"), append(p.Effects, "plan "+p.Hash+": forget "+cluster)...)
+	u.says(0, u.run("cluster", "delete", "prod", "--reason", "x", "--dry-run"), append(p.Effects, "plan "+p.Hash+": forget "+cluster)...)
 	if !p.Grave || u.w.Log.Store.Applied() != applied {
 		t.Fatalf("the plan %+v is not grave, or has changed something", p)
 	}

@@ -25,7 +25,7 @@ func (u user) refreshes(code int, arguments, hook string, parts ...string) {
 func TestABundleRenewsItselfUntilItIsReplacedOrRevoked(t *testing.T) {
 	t.Parallel()
 	u, _ := withDatabase(t)
-	u.prints(0, "app register orders --self-renewal=false")
+	u.prints(0, "app create orders --self-renewal=false")
 	u.prints(0, "bundle create orders --role shop_reader --ttl 1d --out ~/b.zip")
 	u.refreshes(3, "~/b.zip", "true", "csm app update orders --self-renewal")
 	u.prints(0, "app update orders --self-renewal")
@@ -80,7 +80,7 @@ func TestStoresRenewThemselvesUntilAnyOfTheirCertificatesIsRevoked(t *testing.T)
 	t.Parallel()
 	u := newUser(t)
 	u.file("pass", "changeit")
-	u.prints(0, "app register sidecar --dns n1.example --ca internal --self-renewal")
+	u.prints(0, "app create sidecar --dns n1.example --ca internal --self-renewal")
 	id := u.onlyID("certificate issue --app sidecar --profile server --server-key P-384 --out ~/cert.pem --key-out ~/key.pem")
 	export := "certificate export " + id + " --password-file ~/pass "
 	u.prints(0, export+"--format pkcs12 --alias https --key-file ~/key.pem --out ~/keys.p12")

@@ -141,7 +141,7 @@ var remedyCases = map[string]func(*remedyCase){
 		r.obey("csm compliance profile set ring -f " + r.file("ring.yaml",
 			"title: Ring\nrules: [{id: all, title: All, subject: ring, severity: high, require: 'false', actions: [rollout]}]\n"))
 		r.withFindings(1)
-		r.obey("csm compliance configure --automatic rollout")
+		r.obey("csm compliance settings --automatic rollout")
 		r.w.RunLoop("start remediations")
 		r.obey("csm rollout abort -c prod --reason test")
 		r.w.RunLoop("follow remediations")
@@ -169,7 +169,7 @@ var remedyCases = map[string]func(*remedyCase){
 	},
 	"bundle-expires": func(r *remedyCase) {
 		r.database()
-		r.prints(0, "app register orders")
+		r.prints(0, "app create orders")
 		r.prints(0, "bundle create orders --role shop_reader --ttl 7d --out ~/first.zip")
 		r.w.Pass(6 * remedyDay)
 		r.values = []string{" -T", " --out ~/second.zip -T"} // not into the source folder

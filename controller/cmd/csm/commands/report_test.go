@@ -13,7 +13,7 @@ func TestAReportIsSavedRunScheduledAndDeleted(t *testing.T) {
 	u.prints(0, "certificate issue --ca root --csr "+u.requestFile("app.example"))
 	u.prints(0, "report sources", "certificates", "notAfter")
 	u.prints(0, "report preview --group-by key", "P-384")
-	u.prints(0, "report save keys --title Keys --group-by key --chart bar")
+	u.prints(0, "report set keys --title Keys --group-by key --chart bar")
 	u.prints(0, "report list", "expiry", "keys")
 	u.prints(0, "report run keys --format csv --out ~/keys.csv", u.path("keys.csv"))
 	u.prints(0, "report download --out ~/again.csv "+u.onlyID("report files"), u.path("again.csv"))

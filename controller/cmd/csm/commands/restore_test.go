@@ -82,9 +82,9 @@ func TestARehearsalReachesNothingAndARestoreHoldsItsPushes(t *testing.T) {
 	c.prints(3, "backup resume --dry-run", "was not restored")
 	c.prints(0, "cluster create prod --ca root")
 	c.prints(0, "notify create system/hook --type webhook --event state.restore --url "+hook.URL+" --bearer-file "+c.file("token", "t"))
-	key := c.find(`(ssh-ed25519 \S+)`, c.prints(0, "push setup -c prod --user deploy"))
-	c.ok(c.run("push", "add", "n1", host.Addr().String(), "-c", "prod", "--host-key", key))
-	c.prints(0, "push run -c prod")
+	key := c.find(`(ssh-ed25519 \S+)`, c.prints(0, "node push setup -c prod --user deploy"))
+	c.ok(c.run("node", "push", "add", "n1", host.Addr().String(), "-c", "prod", "--host-key", key))
+	c.prints(0, "node push run -c prod")
 	defer (<-logins).Close()
 	file := c.backUp()
 	newer := strings.TrimSuffix(filepath.Base(c.backUp()), ".csmbackup")
@@ -92,8 +92,8 @@ func TestARehearsalReachesNothingAndARestoreHoldsItsPushes(t *testing.T) {
 	c.restore(file, true)
 	c.prints(0, "cluster list", "prod", "REHEARSAL")
 	c.prints(0, "backup review", "rehearsal: restored from", "pushes: prod/n1")
-	for _, line := range []string{"notify test system/hook", "push run -c prod", "backup create", "backup resume --dry-run",
-		"system join-token", "certificate issue --ca root --out ~/x.pem --csr " + c.requestFile("x.example")} {
+	for _, line := range []string{"notify test system/hook", "node push run -c prod", "backup create", "backup resume --dry-run",
+		"system join-command", "certificate issue --ca root --out ~/x.pem --csr " + c.requestFile("x.example")} {
 		c.prints(3, line, "rehearsal copy")
 	}
 	for _, address := range []string{c.config.Listen.Agents, c.config.Listen.PKI} {
@@ -185,7 +185,7 @@ func TestARestoredMigrationTellsItsNodesNothing(t *testing.T) {
 	u.beginEra(restored.FromBackup)
 	u.beginEra("recover")
 	tells("during the hold", false)
-	u.prints(3, "migration back -c prod --reason doubt --yes", "waits for a review")
+	u.prints(3, "migration rollback -c prod --reason doubt --yes", "waits for a review")
 	u.prints(0, "backup review", "migrations: prod/mutual-tls", "their state is unknown: n1")
 	u.confirms("backup resume")
 	tells("after the hold", false)
@@ -232,7 +232,7 @@ func TestAHoldLetsOnlyDueRenewalsPass(t *testing.T) {
 func TestARestoreDoesNotReviveARevokedBundle(t *testing.T) {
 	t.Parallel()
 	u, ring := withDatabase(t)
-	u.prints(0, "app register orders")
+	u.prints(0, "app create orders")
 	u.prints(0, "bundle create orders --role shop_reader --out ~/orders.zip")
 	role := u.find(`(bundle_orders\w+)`, u.prints(0, "db roles"))
 	u.beginEra(restored.FromBackup)
@@ -300,20 +300,20 @@ func TestAHeldSystemArchivesButDeletesNothing(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	u.prints(0, "certificate issue --ca internal --ttl 24h --csr "+u.csrFile("app.example"))
-	u.confirms("retention set -T default --keep-certificates 365d --reason policy")
+	u.confirms("audit retention update -T default --keep-certificates 365d --reason policy")
 	u.w.Pass(400 * day)
 	u = u.holding("olga", "administrator", "system") // the first login has expired
 	runRetention := func() {
-		u.prints(0, "retention run --older-than 7d")
+		u.prints(0, "audit retention run --older-than 7d")
 		u.must(u.w.Env.Jobs.Claim(t.Context()))
 		u.w.WaitForJobs()
 	}
 
 	u.beginEra(restored.FromBackup)
 	runRetention()
-	id := u.onlyID("retention segments -T default --kind certificates")
+	id := u.onlyID("audit retention segments -T default --kind certificates")
 
 	u.confirms("backup resume")
 	runRetention()
-	u.omits("retention segments -T default --kind certificates", id)
+	u.omits("audit retention segments -T default --kind certificates", id)
 }

@@ -23,7 +23,7 @@ func (u user) measureFor(d time.Duration) {
 
 func (u user) serviceLevels(args ...string) (r servicelevelapi.ServiceLevels) {
 	u.t.Helper()
-	if err := json.Unmarshal([]byte(u.ok(u.run(append([]string{"service-level", "-o", "json"}, args...)...)).out), &r); err != nil {
+	if err := json.Unmarshal([]byte(u.ok(u.run(append([]string{"system", "service-level", "-o", "json"}, args...)...)).out), &r); err != nil {
 		u.t.Fatal(err)
 	}
 	return r
@@ -32,7 +32,7 @@ func (u user) serviceLevels(args ...string) (r servicelevelapi.ServiceLevels) {
 func TestServiceLevelsCountExpiredCertificatesAndOutages(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
-	u.wantText(u.ok(u.run("service-level")).err, "nothing was measured")
+	u.wantText(u.ok(u.run("system", "service-level")).err, "nothing was measured")
 	prod := u.w.Cluster("prod")
 	for node, lifetime := range map[string]time.Duration{"n1": time.Hour, "n2": 90 * time.Second} {
 		a := u.w.Join(prod, node)
@@ -56,9 +56,9 @@ func TestServiceLevelsCountExpiredCertificatesAndOutages(t *testing.T) {
 	if c := u.serviceLevels().ControlPlane; c.MeasuredSeconds != 250 || c.UnavailableSeconds != 100 {
 		t.Errorf("after a gap of 130 s, of which 30 are tolerated, the controllers have %+v", c)
 	}
-	u.wantText(u.ok(u.run("service-level")).out, "system", "60.000%", prod)
-	u.wantText(u.exits(2, u.run("service-level", "--month", "November")).err, "2026-03")
-	u.exits(2, u.run("service-level", "--objective", "100"))
+	u.wantText(u.ok(u.run("system", "service-level")).out, "system", "60.000%", prod)
+	u.wantText(u.exits(2, u.run("system", "service-level", "--month", "November")).err, "2026-03")
+	u.exits(2, u.run("system", "service-level", "--objective", "100"))
 }
 
 func TestAnOutageAcrossMidnightCountsInBothMonths(t *testing.T) {

@@ -293,7 +293,7 @@ func TestAPinnedRootIsNoAnchorAndNeverChanges(t *testing.T) {
 func TestBundlesGetANewRootFirst(t *testing.T) {
 	t.Parallel()
 	u, _ := withDatabase(t)
-	u.prints(0, "app register orders")
+	u.prints(0, "app create orders")
 	u.prints(0, "bundle create orders --role shop_reader --out ~/first.zip")
 
 	root := certificate.EncodePEM(signertest.NewRoot(t, "Company", u.w.Log.Clock.Now()).Certificate)

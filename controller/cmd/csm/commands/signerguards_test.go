@@ -71,7 +71,9 @@ func TestEachGuardStopsOwnAndOutsideIssuing(t *testing.T) {
 		"none":      {func(orderingNode) {}, passage{true, true, true, true}, false},
 		"suspended": {func(n orderingNode) { n.confirms("node suspend prod/n1 --reason stolen") }, passage{}, true},
 		"frozen":    {func(n orderingNode) { n.confirms("cluster freeze prod --reason audit") }, passage{}, false},
-		"policy":    {func(n orderingNode) { n.prints(0, "policy set db --yes -f "+n.file("db.yaml", onlyDBNames)) }, passage{}, false},
+		"policy": {func(n orderingNode) {
+			n.prints(0, "certificate policy set db --yes -f "+n.file("db.yaml", onlyDBNames))
+		}, passage{}, false},
 		"revoked roots": {func(n orderingNode) {
 			own, err := n.w.Authorities.Get(n.t.Context(), "tenants/default/authorities/internal")
 			n.must(err)
@@ -149,12 +151,12 @@ func TestAHeldOrderIsReportedAndLeavesOnceItMay(t *testing.T) {
 	n := newOrderingNode(newUser(t), "person")
 	n.mustOrder()
 
-	n.prints(0, "policy set db --yes -f "+n.file("db.yaml", onlyDBNames))
+	n.prints(0, "certificate policy set db --yes -f "+n.file("db.yaml", onlyDBNames))
 	n.w.RunLoop(reviewOrders)
 	n.wantCondition("signer-late", "warning")
 	n.prints(0, "ca orders corp --out-dir ~/requests", "only names of databases", "nothing was written")
 
-	n.prints(0, "policy set db --yes -f "+n.file("db.yaml", "rules: []"))
+	n.prints(0, "certificate policy set db --yes -f "+n.file("db.yaml", "rules: []"))
 	n.w.Pass(time.Minute)
 	n.w.RunLoop(reviewOrders)
 	n.wantCondition("signer-late", "")

@@ -155,12 +155,12 @@ func TestTheOrdersOfADeletedClusterArePruned(t *testing.T) {
 		}
 
 		n.confirms("node remove prod/n1 --reason gone")
-		n.confirms("node forget prod/n1 --reason gone")
-		n.confirms("cluster forget prod --reason gone")
+		n.confirms("node delete prod/n1 --reason gone")
+		n.confirms("cluster delete prod --reason gone")
 		wantOrders("on the same day", 1)
 
 		w.Pass(25 * time.Hour)
-		n.confirms("cluster forget other --reason gone")
+		n.confirms("cluster delete other --reason gone")
 		wantOrders("a day later", c.want)
 	}
 }

@@ -28,7 +28,7 @@ func TestDoctorNamesAMisreadPolicyUntilItIsCorrected(t *testing.T) {
 		t.Error(out)
 	}
 	t.Log(out)
-	u.ok(u.run("policy", "set", "first", "-f", u.file("input", "rules:\n- name: a\n  message: no\n  deny: '!previous.exists'")))
+	u.ok(u.run("certificate", "policy", "set", "first", "-f", u.file("input", "rules:\n- name: a\n  message: no\n  deny: '!previous.exists'")))
 	if out := u.run("doctor").out; strings.Contains(out, "policy") {
 		t.Error(out)
 	}
@@ -44,7 +44,7 @@ func TestANodeKeepsTheCommonNameThatAnEarlierReleaseReadAsANumber(t *testing.T) 
 	if out := u.run("doctor").out; !strings.Contains(out, "ring: this template may not") || !strings.Contains(out, "cn 34") {
 		t.Error(out)
 	}
-	u.ok(u.run("template", "set", "ring", "-f", u.file("input", strings.Replace(text, "0042", "'0042'", 1))))
+	u.ok(u.run("certificate", "template", "set", "ring", "-f", u.file("input", strings.Replace(text, "0042", "'0042'", 1))))
 	u.w.Join(cluster, "n2").Install()
 	out := u.ok(u.run("certificate", "list", "-o", "json")).out
 	for _, want := range []string{"CN=34", "n1.ring.example", "CN=0042"} {

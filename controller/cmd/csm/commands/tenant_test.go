@@ -76,7 +76,7 @@ func TestATenantIsCreatedExportedAndDeleted(t *testing.T) {
 
 	remove := []string{"tenant", "delete", "acme", "--reason", "contract ended"}
 	u.says(3, u.run(append(remove, "--dry-run")...), "still used by tenants/acme/clusters/prod")
-	u.ok(u.byPlan("cluster", "forget", "prod", "-T", "acme", "--reason", "ended"))
+	u.ok(u.byPlan("cluster", "delete", "prod", "-T", "acme", "--reason", "ended"))
 	u.says(3, u.run(append(remove, "--dry-run")...), "suspend it first")
 	u.ok(u.byPlan("tenant", "suspend", "acme", "--reason", "notice given"))
 	local.exits(3, local.run(append(remove, "--dry-run")...))

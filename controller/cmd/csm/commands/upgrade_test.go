@@ -13,7 +13,7 @@ import (
 func TestAnUpgradeIsPlannedAndFinalized(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
-	u.golden("upgrade_plan", u.exits(10, u.run("upgrade", "plan")).out) // the world has no backups
+	u.golden("upgrade_plan", u.exits(10, u.run("system", "plan-upgrade")).out) // the world has no backups
 	if r := u.ok(u.run("system", "finalize-upgrade", "--reason", "it stays")); !strings.Contains(r.out, "nothing was changed") {
 		t.Errorf("nothing to finalize: %+v", r)
 	}

@@ -18,7 +18,7 @@ func TestAWildcardNeedsATemplateThatAllowsIt(t *testing.T) {
 		if err := os.WriteFile(file, []byte("{base: "+base+", names: {wildcards: true}}"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return "template set pods -f " + file
+		return "certificate template set pods -f " + file
 	}
 	u.prints(2, template("node"), "cannot have a wildcard")
 	u.prints(0, template("server"))
@@ -28,7 +28,7 @@ func TestAWildcardNeedsATemplateThatAllowsIt(t *testing.T) {
 	u.prints(2, issue+"a.*.orders.example --template pods", "not a DNS name")
 
 	dana := u.holding("dana", "developer", "tenants/default")
-	u.prints(0, "app register orders --owner certificate:dana --dns *.orders.example --dns a.shop.example")
+	u.prints(0, "app create orders --owner certificate:dana --dns *.orders.example --dns a.shop.example")
 	dana.prints(0, issue+"*.Orders.example --template pods --subject *.orders.example", `"*.orders.example"`)
 	dana.prints(3, issue+"*.shop.example --template pods", "does not have the name *.shop.example")
 }

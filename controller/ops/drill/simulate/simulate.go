@@ -58,7 +58,7 @@ func (s *Simulator) Begin(run string, f Fault, lasts time.Duration) error {
 	defer s.mu.Unlock()
 	if l := s.now.Load(); l != nil {
 		return fault.New(fault.Conflict, "fault-runs", "the drill %s simulates a fault here", l.run).
-			Do("wait until it has ended, or abort it: `csm drill abort`")
+			Do("wait until it has ended, or abort it: `csm system drill abort`")
 	}
 	l := &lease{Fault: f, run: run, ended: make(chan struct{})}
 	l.timer = time.AfterFunc(lasts, func() { s.end(l) })

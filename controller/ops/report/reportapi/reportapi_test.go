@@ -102,7 +102,7 @@ func TestTheBuilderSavesFiltersAndGroups(t *testing.T) {
 	u := newAdmin(t)
 	u.csm(0, "report preview --columns subject,management --filter daysLeft>30", "internal", "managed")
 	u.csm(0, "report preview --filter notAfter<1d", "none")
-	u.csm(0, "report save keys --group-by state --chart bar --filter management=managed")
+	u.csm(0, "report set keys --group-by state --chart bar --filter management=managed")
 	path := filepath.Join(t.TempDir(), "keys.csv")
 	u.csm(0, "report run keys --out "+path, path)
 	if got := string(must(os.ReadFile(path))); got != "\ufeffstate,count\nvalid,2\n" {

@@ -72,11 +72,7 @@ func arguments(flags *pflag.FlagSet, full map[string]string) []string {
 		if v := full[f.Name]; v != "" {
 			value = v
 		}
-		name := f.Name
-		if name == "ttl" {
-			name = "validity" // every release of csm-controller knows this name
-		}
-		out = append(out, "--"+name+"="+value)
+		out = append(out, "--"+f.Name+"="+value)
 	})
 	return out
 }

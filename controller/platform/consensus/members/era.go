@@ -84,7 +84,7 @@ func beginEra(a *state.Apply, c *clusterv1.BeginEra) (*clusterv1.EraReply, error
 	}
 	if a.Index < last+eraSlack {
 		return nil, fault.New(fault.Refused, "not-an-era", "a new era begins only outside of a running log").
-			Do("use `csm-controller recover` or `csm-controller snapshot restore`")
+			Do("use `csm-controller recover` or `csm-controller backup restore`")
 	}
 	if len(c.GetMembers()) == 0 {
 		return nil, fault.New(fault.Invalid, "bad-era", "a new era needs a controller that goes on")

@@ -101,7 +101,7 @@ func admitFirst(a *state.Apply, c *clusterv1.AdmitFirst) (*clusterv1.MemberReply
 	}
 	if len(all) > 0 {
 		return nil, fault.New(fault.Conflict, "not-first", "the system has controllers already").
-			Do("join with a token: `csm system join-token`")
+			Do("join with a token: `csm system join-command`")
 	}
 	m.State, m.Voter = Unsealed, true
 	m.Joined, m.Approved, m.Unsealed = a.Now, a.Now, a.Now
@@ -123,7 +123,7 @@ func requestAdmission(a *state.Apply, c *clusterv1.RequestAdmission) (*clusterv1
 		Scan(&t.ID, &t.Name, &expires, &uses, &used)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil, fault.New(fault.Unauthenticated, "wrong-token", "the join token is not known").
-			Do("ask an administrator for a new one: `csm system join-token`")
+			Do("ask an administrator for a new one: `csm system join-command`")
 	}
 	if err != nil {
 		return nil, err
@@ -151,7 +151,7 @@ func requestAdmission(a *state.Apply, c *clusterv1.RequestAdmission) (*clusterv1
 	if a.Now.UnixMilli() > expires {
 		return nil, fault.New(fault.Refused, "token-expired", "the join token %s expired at %s", t.ID,
 			state.Time(expires).Format(time.RFC3339)).
-			Do("make a new one: `csm system join-token`")
+			Do("make a new one: `csm system join-command`")
 	}
 	if err := unused(a, m); err != nil {
 		return nil, err
@@ -340,7 +340,7 @@ func revokeToken(a *state.Apply, c *clusterv1.RevokeControllerToken) (*clusterv1
 		return nil, err
 	} else if n == 0 {
 		return nil, fault.New(fault.NotFound, "no-such-token", "there is no join token %q", c.GetId()).
-			Do("list them: `csm system join-token list`")
+			Do("list them: `csm api GET /v1/system/controllerJoinTokens`")
 	}
 	a.Touch(state.Deleted, resource.ControllerJoinToken(c.GetId()))
 	return &clusterv1.Empty{}, nil

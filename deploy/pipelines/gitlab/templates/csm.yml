@@ -72,9 +72,9 @@ spec:
   before_script:
     - export CSM_DIR="$CI_PROJECT_DIR.tmp/csm-$CI_JOB_ID"
     - >-
-      "$CSM_INPUT_PROGRAM" pipeline run --trust-rule="$CSM_INPUT_TRUST_RULE" --dir="$CSM_DIR"
+      "$CSM_INPUT_PROGRAM" pipeline run --trust-rule="$CSM_INPUT_TRUST_RULE" --out-dir="$CSM_DIR"
       --certificate="$CSM_INPUT_CERTIFICATE" --bundle="$CSM_INPUT_BUNDLE" --ca="$CSM_INPUT_CA"
-      --template="$CSM_INPUT_TEMPLATE" --validity="$CSM_INPUT_VALIDITY" --allow-unrevocable="$CSM_INPUT_UNREVOCABLE"
+      --template="$CSM_INPUT_TEMPLATE" --ttl="$CSM_INPUT_VALIDITY" --allow-unrevocable="$CSM_INPUT_UNREVOCABLE"
       --fail-on-expiry="$CSM_INPUT_EXPIRY" --fail-on-findings="$CSM_INPUT_FINDINGS"
   after_script:
     - rm -rf "$CI_PROJECT_DIR.tmp/csm-$CI_JOB_ID"

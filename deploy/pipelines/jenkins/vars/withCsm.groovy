@@ -30,9 +30,9 @@ def call(Map options, Closure body = null) {
         try {
             withCredentials([string(credentialsId: options.credentialsId, variable: 'CSM_ID_TOKEN')]) {
                 sh(label: 'csm pipeline run', script: '''
-                    "${CSM_INPUT_PROGRAM:-csm}" pipeline run --trust-rule="$CSM_INPUT_TRUST_RULE" --dir="$CSM_DIR" \\
+                    "${CSM_INPUT_PROGRAM:-csm}" pipeline run --trust-rule="$CSM_INPUT_TRUST_RULE" --out-dir="$CSM_DIR" \\
                       --certificate="$CSM_INPUT_CERTIFICATE" --bundle="$CSM_INPUT_BUNDLE" --ca="$CSM_INPUT_CA" \\
-                      --template="$CSM_INPUT_TEMPLATE" --validity="$CSM_INPUT_VALIDITY" \\
+                      --template="$CSM_INPUT_TEMPLATE" --ttl="$CSM_INPUT_VALIDITY" \\
                       --allow-unrevocable="${CSM_INPUT_UNREVOCABLE:-false}" \\
                       --fail-on-expiry="$CSM_INPUT_EXPIRY" --fail-on-findings="$CSM_INPUT_FINDINGS"
                 ''')

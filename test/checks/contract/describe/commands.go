@@ -59,8 +59,7 @@ func flag(f *pflag.Flag, persistent bool) contract.Member {
 	} else {
 		facts = facts.Add("alone", f.NoOptDefVal)
 	}
-	// A renamed flag is not required under its present name, because the earlier name sets it too.
-	required := slices.Equal(f.Annotations[cobra.BashCompOneRequiredFlag], []string{"true"}) && f.Annotations["renamed"] == nil
+	required := slices.Equal(f.Annotations[cobra.BashCompOneRequiredFlag], []string{"true"})
 	facts = facts.Add("short", f.Shorthand).AddIf(required, "required")
 	return contract.Member{Name: "--" + f.Name, Facts: facts.AddIf(persistent, "inherited")}
 }

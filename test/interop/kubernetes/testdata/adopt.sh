@@ -42,7 +42,7 @@ await_proven 0 root
 csm rotation rollback --reason test --yes "${wait[@]}"
 serves 0 corporate
 
-confirmed cluster release legacy --to legacy.json
+confirmed cluster release legacy --out legacy.json
 replace 0
 serves 0 corporate
 kubectl delete namespace legacy --wait=false
