@@ -61,11 +61,6 @@ func PictureOf(ctx context.Context, q state.Querier, cluster string, now time.Ti
 	}
 
 	reports = slices.DeleteFunc(slices.Clone(reports), func(t healthReport) bool { return !t.counts })
-	if is13, err := state.InForce(ctx, q, state.Release13); err != nil {
-		return p, fmt.Errorf("read the schema: %w", err)
-	} else if is13 { // a report with only a summary no longer counts
-		reports = slices.DeleteFunc(reports, func(t healthReport) bool { return t.facts.GetKeyspaces() == nil })
-	}
 	p.Ring = p.roster.ring
 	p.addKeyspaces(cluster, reports, now)
 
