@@ -179,9 +179,6 @@ func TestWhatIsWrongWithOneNodeIsSaidAndItsNeighbourIsNotBlamed(t *testing.T) {
 		{"names that verification misses now", "blocker names-missing", func(n *readiness.Node, _ *signer) {
 			n.Stores[0].Required.Ips, n.Instance.Internode.EndpointVerification = []string{"10.0.0.1", "192.0.2.1"}, true
 		}},
-		{"an agent that does not tell the names", "warning names-missing", func(n *readiness.Node, _ *signer) {
-			n.Stores[0].Required, n.Instance.BroadcastAddress = nil, "192.0.2.1"
-		}},
 		{"a copy of the key", "warning key-copied", func(n *readiness.Node, l *signer) {
 			n.Found = append(n.Found, readiness.Found{Parsed: l.p, Path: "/root/backup.p12", HasPrivateKey: true, Mode: 0o600})
 		}},

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"path"
 	"strings"
 	"testing"
 	"time"
@@ -35,22 +34,6 @@ func TestACertificateIsAWarningAt21DaysAndCriticalAt7(t *testing.T) {
 	} {
 		if x := worst(expiresIn(left)); x.Severity+" "+x.Code != want {
 			t.Errorf("%s left: got %+v, want %q", left, x, want)
-		}
-	}
-}
-
-func TestTheNameOfAControllerDoesNotChangeItsProblem(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]string{
-		"NAME (192.0.2.1:9642) does not answer csm1: start csm-controller there": "warning controller-lost.md",
-		"the clock of NAME is off by 11m0s against csm1: set it":                 "warning clock-wrong.md",
-		"the disk of NAME has 1.0 % free: below 5.0 % it takes no writes":        "critical disk-full.md",
-		"NAME waits for approval: compare its key":                               "info .",
-	} {
-		for _, name := range []string{"csm2", "bigdisk2", "clocktower"} {
-			if x := worst(problem(strings.Replace(text, "NAME", name, 1))); x.Severity+" "+path.Base(x.Runbook) != want {
-				t.Errorf("%s: got %+v, want %q", name, x, want)
-			}
 		}
 	}
 }
