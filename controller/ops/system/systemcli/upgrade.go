@@ -34,6 +34,9 @@ func Upgrade(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if raw, err = addTooOldAgents(s, &p, raw); err != nil {
+			return err
+		}
 		if err := s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, s.Now())}); err != nil {
 			return err
 		}
@@ -79,7 +82,7 @@ func planText(p upgrade.UpgradePlan, now time.Time) string {
 	}
 	fmt.Fprintln(&b)
 	for i, s := range p.Steps {
-		line("%d. %-5s %s", i+1, s.State, upgrade.NumberReleases(s.Title))
+		line("%d. %-5s %s", i+1, s.State, s.Title)
 		if s.State == upgrade.Done {
 			continue
 		}
