@@ -82,7 +82,7 @@ func (s *system) seal() audit.Checkpoint {
 	s.t.Helper()
 	for applied := uint64(0); applied != s.Store.Applied(); {
 		applied = s.Store.Applied()
-		s.must(audit.Sealer{Store: s.Store, Log: s, Clock: clockwork.NewRealClock(), Origin: audit.Origin("1")}.Seal(s.t.Context()))
+		s.must(audit.Sealer{Store: s.Store, Log: s, Origin: audit.Origin("1")}.Seal(s.t.Context()))
 		s.must(s.witness.Cosign(s.t.Context()))
 	}
 	signed, err := state.Read(s.t.Context(), s.Store, func(ctx context.Context, q state.Querier) ([]audit.Checkpoint, error) {

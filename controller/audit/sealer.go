@@ -16,7 +16,6 @@ func Origin(systemID string) string { return "csm/" + systemID + "/audit" }
 type Sealer struct {
 	Store  *state.Store
 	Log    state.Log
-	Clock  clockwork.Clock
 	Origin string
 }
 

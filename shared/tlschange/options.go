@@ -16,8 +16,8 @@ type Option struct {
 	IsClass bool
 	// Protection is the one with which the key comes back, when an agent repairs the file.
 	Protection string
-	// Since is the schema step that adds the option to stored migrations, or 0. Stored settings may lack such an option.
-	Since int
+	// IsAdded means that stored settings may lack the option.
+	IsAdded bool
 
 	// written has the values between which CSM changes the key, as YAML. An empty one removes the line.
 	written map[string]string
@@ -38,7 +38,7 @@ var Options = []Option{{
 	field: func(s *Settings) *string { return &s.Authenticator },
 	wire:  func(p *agentv1.TLSSettings) *string { return &p.Authenticator },
 }, {
-	Key: authreads.Key, Unset: authreads.Default, Protection: LoginsRequired, Since: 9960,
+	Key: authreads.Key, Unset: authreads.Default, Protection: LoginsRequired, IsAdded: true,
 	written: map[string]string{authreads.Default: "", authreads.OneReplica: authreads.OneReplica},
 	field:   func(s *Settings) *string { return &s.AuthReads },
 	wire:    func(p *agentv1.TLSSettings) *string { return &p.AuthReads },
@@ -48,7 +48,7 @@ var Options = []Option{{
 	field:   func(s *Settings) *string { return &s.Access.Authorizer },
 	wire:    func(p *agentv1.TLSSettings) *string { return &p.Authorizer },
 }, {
-	Key: "ssl_storage_port", Unset: shippedSSLStoragePort, Since: 10200, isPort: true,
+	Key: "ssl_storage_port", Unset: shippedSSLStoragePort, IsAdded: true, isPort: true,
 	field: func(s *Settings) *string { return &s.SSLStoragePort },
 	wire:  func(p *agentv1.TLSSettings) *string { return &p.SslStoragePort },
 }}
@@ -66,16 +66,6 @@ func Shipped() Settings {
 
 // Set gives the option a value in s.
 func (o Option) Set(s *Settings, value string) { *o.field(s) = value }
-
-// IsIn reports whether a report, which may be nil, has a value for the option.
-func (o Option) IsIn(p *agentv1.TLSSettings) bool { return p != nil && *o.wire(p) != "" }
-
-// Hide makes the option unknown in a report, which may be nil.
-func (o Option) Hide(p *agentv1.TLSSettings) {
-	if p != nil {
-		*o.wire(p) = ""
-	}
-}
 
 // differs is false if either value is unknown.
 func (o Option) differs(a, b *Settings) bool {
@@ -114,10 +104,10 @@ func (o Option) yaml(s *Settings) string {
 	return value
 }
 
-// WithoutAddedOptions returns the settings without the options that have a Since.
+// WithoutAddedOptions returns the settings without the options that stored ones may lack.
 func (s Settings) WithoutAddedOptions() Settings {
 	for _, o := range Options {
-		if o.Since != 0 {
+		if o.IsAdded {
 			o.Set(&s, "")
 		}
 	}
@@ -127,7 +117,7 @@ func (s Settings) WithoutAddedOptions() Settings {
 // WithAddedOptions completes saved settings that lack such options, with the values of other.
 func (s Settings) WithAddedOptions(other Settings) Settings {
 	for _, o := range Options {
-		if o.Since != 0 && *o.field(&s) == "" {
+		if o.IsAdded && *o.field(&s) == "" {
 			o.Set(&s, *o.field(&other))
 		}
 	}

@@ -61,19 +61,15 @@ func (l *load) askStatus(host string) {
 	ctx, cancel := context.WithTimeout(context.Background(), each)
 	defer cancel()
 	from := time.Since(l.history.began)
-	var status struct {
-		Quorum bool
-		Writes string
-	}
+	var status struct{ Writes string }
 	if err := l.api.On(ctx, host, http.MethodGet, "/v1/system", nil, &status); err != nil {
 		l.refused("status", err, http.StatusUnauthorized) // by a wrong clock, the client's certificate has expired
 		return
 	}
 
-	released := map[bool]string{true: possible, false: impossible}[status.Quorum] // release 1.1.0 says no more
 	l.observed.mu.Lock()
 	defer l.observed.mu.Unlock()
-	l.observed.claims = append(l.observed.claims, claim{span{l.names[host], from, time.Since(l.history.began)}, cmp.Or(status.Writes, released)})
+	l.observed.claims = append(l.observed.claims, claim{span{l.names[host], from, time.Since(l.history.began)}, status.Writes})
 }
 
 // probe makes a write that affects no other client.

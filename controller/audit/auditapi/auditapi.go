@@ -46,7 +46,7 @@ type api struct {
 
 // Feature returns the routes, loops and metrics of the audit log.
 func Feature(env feature.Env, d Deps) feature.Feature {
-	sealer := audit.Sealer{Store: env.Store, Log: env.Log, Clock: env.Clock, Origin: audit.Origin(env.SystemID)}
+	sealer := audit.Sealer{Store: env.Store, Log: env.Log, Origin: audit.Origin(env.SystemID)}
 	witness := audit.Witness{Audit: d.Audit, Log: env.Log, Events: env.Events, Controller: env.Controller,
 		Keyring: d.Keyring, Dir: filepath.Join(env.DataDir, "audit")}
 	clock := &audit.ClockWatch{Events: env.Events, Controller: env.Controller}

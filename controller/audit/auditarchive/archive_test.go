@@ -57,7 +57,7 @@ func newFixture(t *testing.T) *fixture {
 }
 
 func (f *fixture) grow() {
-	f.must(audit.Sealer{Store: f.state.Store, Log: f.state, Clock: f.state.Clock, Origin: "test"}.Seal(f.t.Context()))
+	f.must(audit.Sealer{Store: f.state.Store, Log: f.state, Origin: "test"}.Seal(f.t.Context()))
 }
 
 // seal brings all events into a signed checkpoint.

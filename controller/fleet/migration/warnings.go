@@ -181,21 +181,6 @@ func (d *draft) warnOfAudit(a *advice) {
 	}
 
 	a.note("Cassandra keeps its audit log for about 204 days")
-	for _, n := range d.nodes {
-		if mayOmitDailyAuditFiles(n) {
-			a.note("an old agent may leave out roll_cycle: DAILY, and the audit log then lasts 8 days; upgrade the agents first")
-		}
-	}
-}
-
-// mayOmitDailyAuditFiles recognises an older agent by a fact that it does not report.
-func mayOmitDailyAuditFiles(n move.Standing) bool {
-	if !n.Migration.GetManageYaml() {
-		return false
-	}
-
-	doors := n.Migration.GetDoors()
-	return doors == nil || doors.OwnAuditRetention == nil
 }
 
 func (d *draft) warnOfJMX(a *advice) {

@@ -81,8 +81,8 @@ func (f File) Open(ctx context.Context, keys ...age.Identity) (r *Reader, err er
 }
 
 // Restore writes the state into dir and verifies every checksum. migrations lists this program's migrations. A state
-// from a newer release is refused before anything is written. A state from an older release is migrated later, by
-// state.Open.
+// from a newer release is refused before anything is written. The caller converts an older one, with
+// conversion.Raise.
 func (r *Reader) Restore(ctx context.Context, dir string, migrations []int) (_ state.FileInfo, err error) {
 	defer r.file.blame(&err)
 	if err := r.Header.readable(migrations); err != nil {

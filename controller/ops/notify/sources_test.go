@@ -28,8 +28,8 @@ func TestAChannelThatIsFarBehindReadsOnInTheArchive(t *testing.T) {
 		f.must(state.AppendEvents(l)(ctx, rand.Text(), batch))
 	}
 	want := l.Events(t)
-	f.must(audit.Sealer{Store: l.Store, Log: l, Clock: l.Clock, Origin: "test"}.Seal(ctx))
-	witness := audit.Witness{Audit: log.Log, Log: l, Events: l.Recorder(), Controller: "csm1", Dir: t.TempDir()}
+	f.must(audit.Sealer{Store: l.Store, Log: l, Origin: "test"}.Seal(ctx))
+	witness := audit.Witness{Audit: log.Log, Log: l, Events: l.Recorder(), Keyring: store.Keyring, Controller: "csm1", Dir: t.TempDir()}
 	f.must(witness.Cosign(ctx))
 	l.Clock.Advance(gather)
 	store.Move(l.Clock.Now())

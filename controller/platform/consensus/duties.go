@@ -74,10 +74,7 @@ func (n *Node) Doors() (out []Door) {
 		if m.ID == n.cfg.NodeID {
 			d.Address = n.cfg.Agents
 		}
-		if answer != nil {
-			// Earlier releases report no duties. They accept agents while in contact with a leader.
-			d.Ready = answer.GetDuties().GetTakesAgents() || answer.GetDuties() == nil && hearsLeader(answer)
-		}
+		d.Ready = answer.GetDuties().GetTakesAgents()
 		out = append(out, d)
 	}
 	return out
@@ -113,7 +110,7 @@ func (n *Node) judgeRegions() []region.Region {
 			if m.ID == n.cfg.NodeID && leader == "" {
 				c.Writes = false
 			}
-			c.Issues = d.GetIssues() || d == nil // earlier releases report no duties
+			c.Issues = d.GetIssues()
 			if d != nil && d.LeaderRttUs >= 0 {
 				c.LeaderRTT = time.Duration(d.LeaderRttUs) * time.Microsecond
 			}

@@ -14,7 +14,7 @@ func (f folder) backupsURL() string {
 	return (&url.URL{Scheme: "file", Path: f.file("backups")}).String()
 }
 
-// offerBackups creates the folder, and makes it the default for the trials of earlier releases. The usual default may belong to a
+// offerBackups creates the folder, and makes it the default for a trial that has stored none. The usual default may belong to a
 // real controller on this host.
 func (f folder) offerBackups(defaults *settings.Config) error {
 	defaults.Backup.Destinations = []string{f.backupsURL()}

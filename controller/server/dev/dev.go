@@ -172,7 +172,7 @@ func announce(cmd *cobra.Command, f folder, cfg settings.Config) error {
 	}
 	t := trial{Folder: string(f), Server: s.Target.Servers[0], Pin: s.Target.CAPin, Context: name}
 	t.LoginLink, err = firstrun.LoginLink(s, api.CreateUserRequest{Username: adminName}, tokenTTL)
-	if err != nil { // the trial of an earlier release has no users until it is finalized
+	if err != nil {
 		s.Say("no login link for the web interface: %v; %s", err, fault.From(err).Remedy)
 	}
 	join := cli.AgentJoin{Program: sibling("csm-agent"), Controllers: []string{cfg.Listen.Agents}, Pin: t.Pin, Cluster: clusterName,

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"slices"
 	"bufio"
 	"context"
 	"crypto/rand"
@@ -20,6 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditfile"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -103,7 +105,7 @@ func (m *machine) Propose(_ context.Context, p state.Proposal) (state.Result, er
 }
 
 func (m *machine) seal(ctx context.Context) error {
-	return audit.Sealer{Store: m.Store, Log: m, Clock: clockwork.NewRealClock(), Origin: audit.Origin("bench")}.Seal(ctx)
+	return audit.Sealer{Store: m.Store, Log: m, Origin: audit.Origin("bench")}.Seal(ctx)
 }
 
 // issue records and seals n certificates, and returns the processor time of that.
@@ -205,9 +207,22 @@ func (b *bench) auditSearch(ctx context.Context, m *machine, size int) error {
 	return err
 }
 
+// noKeyring leaves the witness's key unsealed. The bench times the export, and its machine has no keys.
+type noKeyring struct{}
+
+func (noKeyring) Unsealed() bool { return true }
+
+func (noKeyring) Seal(_ context.Context, _ string, plaintext keyring.Secret) ([]byte, error) {
+	return slices.Clone(plaintext.Reveal()), nil
+}
+
+func (noKeyring) Open(_ context.Context, _ string, blob []byte) (keyring.Secret, error) {
+	return keyring.NewSecret(blob), nil
+}
+
 func (m *machine) export(ctx context.Context, path string) (size uint64, err error) {
 	log := audit.Log{Store: m.Store}
-	if err := (audit.Witness{Audit: log, Log: m, Controller: "csm1", Dir: m.dir + "-witness"}).Cosign(ctx); err != nil {
+	if err := (audit.Witness{Audit: log, Log: m, Keyring: noKeyring{}, Controller: "csm1", Dir: m.dir + "-witness"}).Cosign(ctx); err != nil {
 		return 0, err
 	}
 	f, err := os.Create(path)

@@ -215,6 +215,11 @@ func walkedRuns() []run {
 }
 
 func TestSeededWalksCombineMishaps(t *testing.T) {
+	if *isRecording {
+		recordWalks(t)
+		return
+	}
+
 	count := 300
 	if !tier.IsFull() {
 		count = 3

@@ -92,11 +92,3 @@ func askAll[T any](ctx context.Context, d Deps, ask func(ctx context.Context, co
 	wg.Wait()
 	return out, nil
 }
-
-// peerError converts the error of a call to another controller to a fault.
-func peerError(controller string, err error) error {
-	if status.Code(err) == codes.Unimplemented {
-		return fault.New(fault.Unavailable, "older-controller", "%s runs an older release", controller).Do("upgrade it, then try again")
-	}
-	return fault.FromGRPC(err)
-}

@@ -93,7 +93,7 @@ func (d Deps) statusOf(ctx context.Context, controller string) Vault {
 		Problem: r.GetProblem(), Remedy: r.GetRemedy()}
 	if err != nil {
 		v.State = "unknown"
-		v.Problem, v.Remedy = problemAndRemedy(peerError(controller, err))
+		v.Problem, v.Remedy = problemAndRemedy(fault.FromGRPC(err))
 	}
 	if t := r.GetSince(); t != nil {
 		v.StateTime = t.AsTime()
@@ -160,7 +160,7 @@ func (s *api) test(ctx context.Context, in *struct {
 	}
 	r, err := c.VaultTest(ctx, &clusterv1.VaultTestRequest{Actor: rest.Actor(ctx), RetryLogin: in.Body.RetryLogin})
 	if err != nil {
-		return nil, peerError(in.Controller, err)
+		return nil, fault.FromGRPC(err)
 	}
 	for _, c := range r.GetChecks() {
 		out.Checks = append(out.Checks, VaultCheck{c.GetCheck(), c.GetSubject(), c.GetProblem(), c.GetRemedy()})
@@ -203,7 +203,7 @@ func (s *api) resealOn(ctx context.Context, controller string, request *clusterv
 	out := Rewrapped{Name: kekName(controller), TransitKey: r.GetKey(), PreviousVersion: int(r.GetPreviousVersion()),
 		Version: int(r.GetVersion())}
 	if err != nil {
-		out.Problem, out.Remedy = problemAndRemedy(peerError(controller, err))
+		out.Problem, out.Remedy = problemAndRemedy(fault.FromGRPC(err))
 	}
 	return out
 }

@@ -56,7 +56,8 @@ func newFixture(t *testing.T, node *ledgerring.Node) *fixture {
 		archivering.Module(source, direction))...)
 	f.Fixture = archivetest.New(t, f.state, source)
 	f.log = audit.Log{Store: f.state.Store, Archive: auditarchive.Reader{Archive: f.Archive}}
-	f.witness = audit.Witness{Audit: f.log, Log: f.state, Events: f.state.Recorder(), Controller: "csm1", Dir: t.TempDir()}
+	f.witness = audit.Witness{Audit: f.log, Log: f.state, Events: f.state.Recorder(), Keyring: f.Keyring, Controller: "csm1",
+		Dir: t.TempDir()}
 	f.checker = &archive.Checker{Archive: f.Archive, Controller: "csm1", Logger: slog.New(slog.DiscardHandler), Linearize: current,
 		Record: func(context.Context, events.Event) {}}
 	if node != nil {
@@ -105,7 +106,7 @@ func (f *fixture) record(count int, correlation string) {
 
 // seal brings all events into a signed checkpoint.
 func (f *fixture) seal() audit.Progress {
-	f.must(audit.Sealer{Store: f.state.Store, Log: f.state, Clock: f.state.Clock, Origin: "test"}.Seal(f.t.Context()))
+	f.must(audit.Sealer{Store: f.state.Store, Log: f.state, Origin: "test"}.Seal(f.t.Context()))
 	f.must(f.witness.Cosign(f.t.Context()))
 	return f.progress()
 }

@@ -42,7 +42,7 @@ await_proven 0 root
 csm rotation rollback --reason test --yes "${wait[@]}"
 serves 0 corporate
 
-confirmed cluster release legacy --out legacy.json
+confirmed cluster release legacy --keep-certificates --out legacy.json
 replace 0
 serves 0 corporate
 kubectl delete namespace legacy --wait=false
