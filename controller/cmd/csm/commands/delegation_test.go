@@ -63,7 +63,7 @@ func TestJoinTokensAndACMEKeysExpireWithTheProgramThatMadeThem(t *testing.T) {
 	ada.prints(0, "user create ci --no-password")
 	ada.prints(0, "access grant administrator ci --system")
 	program, _ := ada.withKey("--user ci --ttl 10m")
-	for _, line := range []string{"acme key create web", "node rejoin prod/n1", "system join-token"} {
+	for _, line := range []string{"acme key create web", "node rejoin prod/n1", "system join-command"} {
 		program.prints(0, line, "expires with your own credential")
 	}
 	program.prints(0, "cluster join-command prod/n9 --ip 10.0.0.99", "expires in 9m")
