@@ -582,8 +582,7 @@ type AgentFacts struct {
 	Mode              Mode                   `protobuf:"varint,7,opt,name=mode,proto3,enum=csm.agent.v1.Mode" json:"mode,omitempty"`
 	Clock             *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=clock,proto3" json:"clock,omitempty"`
 	// Reason of a local HOLD file; empty when there is none.
-	Hold string `protobuf:"bytes,9,opt,name=hold,proto3" json:"hold,omitempty"`
-	// Absent from agents that do not choose by region.
+	Hold          string            `protobuf:"bytes,9,opt,name=hold,proto3" json:"hold,omitempty"`
 	Choice        *ControllerChoice `protobuf:"bytes,780,opt,name=choice,proto3" json:"choice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -705,7 +704,7 @@ type InstanceFacts struct {
 	CassandraVersion string                 `protobuf:"bytes,11,opt,name=cassandra_version,json=cassandraVersion,proto3" json:"cassandra_version,omitempty"`
 	Running          bool                   `protobuf:"varint,12,opt,name=running,proto3" json:"running,omitempty"`
 	Findings         []*Finding             `protobuf:"bytes,13,rep,name=findings,proto3" json:"findings,omitempty"`
-	// The two TLS sections of cassandra.yaml as Cassandra computes them; absent from agents that do not tell.
+	// The two TLS sections of cassandra.yaml as Cassandra computes them.
 	Internode *TLSSection `protobuf:"bytes,50,opt,name=internode,proto3" json:"internode,omitempty"`
 	Client    *TLSSection `protobuf:"bytes,51,opt,name=client,proto3" json:"client,omitempty"`
 	Jmx       *JMXFacts   `protobuf:"bytes,52,opt,name=jmx,proto3" json:"jmx,omitempty"`
@@ -715,21 +714,21 @@ type InstanceFacts struct {
 	Clients             *ClientFacts `protobuf:"bytes,55,opt,name=clients,proto3" json:"clients,omitempty"`
 	// The ring as this Cassandra sees it; absent while it is not known.
 	Ring *RingView `protobuf:"bytes,60,opt,name=ring,proto3" json:"ring,omitempty"`
-	// Internode connections that still use certificates from before the last reload. Older agents leave it out.
+	// Internode connections that still use certificates from before the last reload.
 	Links *LinkFacts `protobuf:"bytes,100,opt,name=links,proto3" json:"links,omitempty"`
 	// How this Cassandra finds its ring, and what it is busy with; absent until it was looked at.
 	Health *HealthFacts `protobuf:"bytes,110,opt,name=health,proto3" json:"health,omitempty"`
-	// How this Cassandra is made to read its stores again; absent from agents that do not tell.
+	// How this Cassandra is made to read its stores again.
 	Reload *ReloadFacts `protobuf:"bytes,150,opt,name=reload,proto3" json:"reload,omitempty"`
 	// Local addresses of the internode connections that this Cassandra has opened, sorted; empty while none was seen.
 	LinkSources []string `protobuf:"bytes,45,rep,name=link_sources,json=linkSources,proto3" json:"link_sources,omitempty"`
 	// Absent from agents that cannot take part in a migration.
 	Migration *MigrationFacts `protobuf:"bytes,160,opt,name=migration,proto3" json:"migration,omitempty"`
-	// Absent from older agents, and until the agent has examined the Cassandra that runs now.
+	// Absent until the agent has examined the Cassandra that runs now.
 	Observation *Observation `protobuf:"bytes,111,opt,name=observation,proto3" json:"observation,omitempty"`
-	// What the other TLS ports of the node serve, the first to expire first. Older agents leave it out.
+	// What the other TLS ports of the node serve, the first to expire first.
 	PortCertificates []*PortCertificate `protobuf:"bytes,190,rep,name=port_certificates,json=portCertificates,proto3" json:"port_certificates,omitempty"`
-	// Medusa's program or its configuration file is on the node. Older agents do not look.
+	// Medusa's program or its configuration file is on the node.
 	HasMedusa bool `protobuf:"varint,191,opt,name=has_medusa,json=hasMedusa,proto3" json:"has_medusa,omitempty"`
 	// What CSM leaves on the host. Empty until the agent has learned that its cluster is released.
 	KeptFiles     []*KeptFile `protobuf:"bytes,199,rep,name=kept_files,json=keptFiles,proto3" json:"kept_files,omitempty"`
@@ -1536,9 +1535,9 @@ type RingMember struct {
 	Address []byte    `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
 	Up      bool      `protobuf:"varint,3,opt,name=up,proto3" json:"up,omitempty"`
 	State   RingState `protobuf:"varint,4,opt,name=state,proto3,enum=csm.agent.v1.RingState" json:"state,omitempty"`
-	// The storage port that goes with the address. 0 from older agents, and if the listing has no ports.
+	// The storage port that goes with the address. 0 if the listing has no ports.
 	Port uint32 `protobuf:"varint,5,opt,name=port,proto3" json:"port,omitempty"`
-	// Where the snitch places the member. Empty from older agents, and if the listing does not show it.
+	// Where the snitch places the member. Empty if the listing does not show it.
 	Datacenter    string `protobuf:"bytes,6,opt,name=datacenter,proto3" json:"datacenter,omitempty"`
 	Rack          string `protobuf:"bytes,7,opt,name=rack,proto3" json:"rack,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1853,10 +1852,9 @@ type ClientFacts struct {
 	Truncated bool `protobuf:"varint,113,opt,name=truncated,proto3" json:"truncated,omitempty"`
 	// Leaf (SHA-256) that a client is shown which connects now, where connections from before its reload are known from those made
 	// since; empty where they are not, and then fresh_unseen says why.
-	LeafSha256  []byte `protobuf:"bytes,85,opt,name=leaf_sha256,json=leafSha256,proto3" json:"leaf_sha256,omitempty"`
-	FreshUnseen string `protobuf:"bytes,86,opt,name=fresh_unseen,json=freshUnseen,proto3" json:"fresh_unseen,omitempty"`
-	// Absent from older agents.
-	History *ClientHistory `protobuf:"bytes,114,opt,name=history,proto3" json:"history,omitempty"`
+	LeafSha256  []byte         `protobuf:"bytes,85,opt,name=leaf_sha256,json=leafSha256,proto3" json:"leaf_sha256,omitempty"`
+	FreshUnseen string         `protobuf:"bytes,86,opt,name=fresh_unseen,json=freshUnseen,proto3" json:"fresh_unseen,omitempty"`
+	History     *ClientHistory `protobuf:"bytes,114,opt,name=history,proto3" json:"history,omitempty"`
 	// The tools that the agent has recognised since it started, each once, sorted by name.
 	Tools []*SeenTool `protobuf:"bytes,115,rep,name=tools,proto3" json:"tools,omitempty"`
 	// Only from a seed that asks for no login.
@@ -2400,11 +2398,10 @@ type HealthFacts struct {
 	Source string `protobuf:"bytes,8,opt,name=source,proto3" json:"source,omitempty"`
 	// Keyspaces of which some data has one replica: it cannot be read while that node restarts.
 	SingleReplica []string `protobuf:"bytes,9,rep,name=single_replica,json=singleReplica,proto3" json:"single_replica,omitempty"`
-	// How replicas are placed; missing when the keyspaces were not read.
+	// A summary of keyspaces. Agents no longer set it, but stored reports may have it.
 	Placement *Placement `protobuf:"bytes,10,opt,name=placement,proto3" json:"placement,omitempty"`
-	// Absent from older agents.
-	Hints *Hints `protobuf:"bytes,11,opt,name=hints,proto3" json:"hints,omitempty"`
-	// Absent from older agents, and if the keyspaces were not read. Placement repeats a part of it for older controllers.
+	Hints     *Hints     `protobuf:"bytes,11,opt,name=hints,proto3" json:"hints,omitempty"`
+	// Absent if the keyspaces were not read.
 	Keyspaces     *Keyspaces `protobuf:"bytes,12,opt,name=keyspaces,proto3" json:"keyspaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2587,9 +2584,9 @@ type Placement struct {
 	Replicas uint32 `protobuf:"varint,1,opt,name=replicas,proto3" json:"replicas,omitempty"`
 	// Keyspaces with several replicas that are placed without regard to racks.
 	Scattered []string `protobuf:"bytes,2,rep,name=scattered,proto3" json:"scattered,omitempty"`
-	// A keyspace that loses QUORUM if one replica is down in each of its data centres; empty if there is none. Absent from older agents.
+	// A keyspace that loses QUORUM if one replica is down in each of its data centres; empty if there is none.
 	Thin *string `protobuf:"bytes,3,opt,name=thin,proto3,oneof" json:"thin,omitempty"`
-	// The fewest replicas of system_auth in a data centre; 1 if they are not placed by rack. 0 from older agents.
+	// The fewest replicas of system_auth in a data centre; 1 if they are not placed by rack.
 	AuthReplicas  uint32 `protobuf:"varint,4,opt,name=auth_replicas,json=authReplicas,proto3" json:"auth_replicas,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3843,7 +3840,7 @@ type Report struct {
 	Agent    *AgentFacts            `protobuf:"bytes,1,opt,name=agent,proto3" json:"agent,omitempty"`
 	Instance *InstanceFacts         `protobuf:"bytes,2,opt,name=instance,proto3" json:"instance,omitempty"`
 	Stores   []*StoreFacts          `protobuf:"bytes,3,rep,name=stores,proto3" json:"stores,omitempty"`
-	// instance.ring is left out, because it equals the last one on this stream. Allowed only after Control.keeps_ring.
+	// Unused.
 	RingUnchanged bool `protobuf:"varint,4,opt,name=ring_unchanged,json=ringUnchanged,proto3" json:"ring_unchanged,omitempty"`
 	// instance.ring is left out, and this is the SHA-256 of its encoding. Allowed only after Control.takes_hashes.
 	RingSha256 []byte `protobuf:"bytes,5,opt,name=ring_sha256,json=ringSha256,proto3" json:"ring_sha256,omitempty"`
@@ -4617,7 +4614,7 @@ type Control struct {
 	ServerTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=server_time,json=serverTime,proto3" json:"server_time,omitempty"`
 	// The target is the one that Hello.target_sha256 names, so it is not sent again.
 	TargetUnchanged bool `protobuf:"varint,6,opt,name=target_unchanged,json=targetUnchanged,proto3" json:"target_unchanged,omitempty"`
-	// Set in the first message of a stream: this controller understands Report.ring_unchanged.
+	// Unused.
 	KeepsRing bool `protobuf:"varint,7,opt,name=keeps_ring,json=keepsRing,proto3" json:"keeps_ring,omitempty"`
 	// Set in the first message of a stream: this controller understands Report.ring_sha256 and Report.clients_unchanged.
 	TakesHashes bool `protobuf:"varint,8,opt,name=takes_hashes,json=takesHashes,proto3" json:"takes_hashes,omitempty"`
@@ -5206,8 +5203,8 @@ type ProofTask struct {
 	Deadline   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	// Full name of the authority whose certificate is to be offered (IssueProbe); empty: the node's own.
 	Authority string `protobuf:"bytes,90,opt,name=authority,proto3" json:"authority,omitempty"`
-	// The target's broadcast_address, or its broadcast_rpc_address for the CQL port; port.address is where it listens. Empty from
-	// older controllers, and if the target is the prober.
+	// The target's broadcast_address, or its broadcast_rpc_address for the CQL port; port.address is where it listens. Empty if
+	// the target is the prober.
 	BroadcastAddress string `protobuf:"bytes,6,opt,name=broadcast_address,json=broadcastAddress,proto3" json:"broadcast_address,omitempty"`
 	// Target and prober are in one data centre.
 	SameDatacenter bool `protobuf:"varint,7,opt,name=same_datacenter,json=sameDatacenter,proto3" json:"same_datacenter,omitempty"`

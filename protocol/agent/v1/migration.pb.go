@@ -470,12 +470,10 @@ type MigrationFacts struct {
 	Links *LinkCheck `protobuf:"bytes,10,opt,name=links,proto3" json:"links,omitempty"`
 	// Truststore that client_encryption_options must name before it asks for certificates; empty if it already does.
 	ClientTruststore string `protobuf:"bytes,11,opt,name=client_truststore,json=clientTruststore,proto3" json:"client_truststore,omitempty"`
-	// Absent from older agents, and while the node has no protections to keep.
-	Guard *GuardFacts `protobuf:"bytes,210,opt,name=guard,proto3" json:"guard,omitempty"`
-	// Absent from older agents.
+	// Absent while the node has no protections to keep.
+	Guard  *GuardFacts       `protobuf:"bytes,210,opt,name=guard,proto3" json:"guard,omitempty"`
 	Proofs *ProtectionProofs `protobuf:"bytes,211,opt,name=proofs,proto3" json:"proofs,omitempty"`
-	// Absent from older agents.
-	Doors *DoorFacts `protobuf:"bytes,220,opt,name=doors,proto3" json:"doors,omitempty"`
+	Doors  *DoorFacts        `protobuf:"bytes,220,opt,name=doors,proto3" json:"doors,omitempty"`
 	// The node is in its own list of seeds.
 	IsSeed bool `protobuf:"varint,221,opt,name=is_seed,json=isSeed,proto3" json:"is_seed,omitempty"`
 	// The agent knows RelayCQL, and agent.yaml lets it use the CQL port.
@@ -630,7 +628,7 @@ func (x *MigrationFacts) GetCanRelay() bool {
 type DoorFacts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Doors []*Door                `protobuf:"bytes,1,rep,name=doors,proto3" json:"doors,omitempty"`
-	// The internode port, or 0 from an older agent.
+	// The internode port.
 	StoragePort uint32 `protobuf:"varint,40,opt,name=storage_port,json=storagePort,proto3" json:"storage_port,omitempty"`
 	// The files that server_encryption_options names, without the prefix of a peer store.
 	Keystore   string `protobuf:"bytes,2,opt,name=keystore,proto3" json:"keystore,omitempty"`
@@ -638,27 +636,25 @@ type DoorFacts struct {
 	// Other hosts that used JMX in the last day, while it asked for no login. Sorted.
 	JmxClients []string `protobuf:"bytes,4,rep,name=jmx_clients,json=jmxClients,proto3" json:"jmx_clients,omitempty"`
 	// The groups that the two ports chose in the agent's handshakes, such as X25519MLKEM768.
-	InternodeGroup string `protobuf:"bytes,5,opt,name=internode_group,json=internodeGroup,proto3" json:"internode_group,omitempty"`
-	CqlGroup       string `protobuf:"bytes,6,opt,name=cql_group,json=cqlGroup,proto3" json:"cql_group,omitempty"`
-	// Absent from older agents.
-	HostNames *HostNameFacts `protobuf:"bytes,7,opt,name=host_names,json=hostNames,proto3" json:"host_names,omitempty"`
+	InternodeGroup string         `protobuf:"bytes,5,opt,name=internode_group,json=internodeGroup,proto3" json:"internode_group,omitempty"`
+	CqlGroup       string         `protobuf:"bytes,6,opt,name=cql_group,json=cqlGroup,proto3" json:"cql_group,omitempty"`
+	HostNames      *HostNameFacts `protobuf:"bytes,7,opt,name=host_names,json=hostNames,proto3" json:"host_names,omitempty"`
 	// The members of the ring in this node's data centre, itself included; 0 if that is not known.
 	DatacenterMembers uint32 `protobuf:"varint,8,opt,name=datacenter_members,json=datacenterMembers,proto3" json:"datacenter_members,omitempty"`
 	// JMX is closed without CSM's line in cassandra-env.sh, so the agent does not write that line.
 	JmxNeedsNoLine bool `protobuf:"varint,9,opt,name=jmx_needs_no_line,json=jmxNeedsNoLine,proto3" json:"jmx_needs_no_line,omitempty"`
 	// server_encryption_options has the key outbound_keystore, which must follow keystore.
-	HasOutboundKeystore bool `protobuf:"varint,10,opt,name=has_outbound_keystore,json=hasOutboundKeystore,proto3" json:"has_outbound_keystore,omitempty"`
-	// Absent from older agents.
-	Listeners *ListenerFacts `protobuf:"bytes,11,opt,name=listeners,proto3" json:"listeners,omitempty"`
+	HasOutboundKeystore bool           `protobuf:"varint,10,opt,name=has_outbound_keystore,json=hasOutboundKeystore,proto3" json:"has_outbound_keystore,omitempty"`
+	Listeners           *ListenerFacts `protobuf:"bytes,11,opt,name=listeners,proto3" json:"listeners,omitempty"`
 	// Options that take a protection from cassandra.yaml although its own key is right.
 	Overrides []*Override `protobuf:"bytes,12,rep,name=overrides,proto3" json:"overrides,omitempty"`
 	// When Cassandra's process started, in Unix seconds; 0 if that is not known.
 	StartSeconds int64 `protobuf:"varint,13,opt,name=start_seconds,json=startSeconds,proto3" json:"start_seconds,omitempty"`
-	// cassandra.yaml gives the audit log another retention than CSM would. Absent from older agents.
+	// cassandra.yaml gives the audit log another retention than CSM would.
 	OwnAuditRetention *bool `protobuf:"varint,14,opt,name=own_audit_retention,json=ownAuditRetention,proto3,oneof" json:"own_audit_retention,omitempty"`
 	// The node is a pod whose agent edits no file. Its settings come from a manifest, and change only with a new pod.
 	FollowsManifest bool `protobuf:"varint,15,opt,name=follows_manifest,json=followsManifest,proto3" json:"follows_manifest,omitempty"`
-	// Absent if the node has no Medusa, and from older agents.
+	// Absent if the node has no Medusa.
 	Medusa        *MedusaFacts `protobuf:"bytes,41,opt,name=medusa,proto3" json:"medusa,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -986,7 +982,7 @@ func (x *Override) GetChange() string {
 }
 
 // ListenerFacts are the TCP ports of Cassandra's process, and of the programs that manage it. They take at most 1,200 bytes,
-// because earlier controllers limit the fields that they do not know.
+// because controllers limit the fields that they do not know.
 type ListenerFacts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The worst first.
@@ -1124,7 +1120,7 @@ func (x *Listener) GetFile() string {
 }
 
 // HostNameFacts are the host names that cassandra.yaml has in place of addresses. They take at most 2,000 bytes, because
-// earlier controllers limit the fields that they do not know.
+// controllers limit the fields that they do not know.
 type HostNameFacts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Names []*HostName            `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
@@ -1349,7 +1345,7 @@ type LinkCheck struct {
 	// Address of the neighbour with which this node tried a mutual handshake, and why it failed; empty if it did not.
 	HandshakePeer  string `protobuf:"bytes,8,opt,name=handshake_peer,json=handshakePeer,proto3" json:"handshake_peer,omitempty"`
 	HandshakeError string `protobuf:"bytes,9,opt,name=handshake_error,json=handshakeError,proto3" json:"handshake_error,omitempty"`
-	// That handshake got no answer, so the TLS settings are not its cause. Older agents leave it out.
+	// That handshake got no answer, so the TLS settings are not its cause.
 	HandshakeUnanswered bool `protobuf:"varint,11,opt,name=handshake_unanswered,json=handshakeUnanswered,proto3" json:"handshake_unanswered,omitempty"`
 	// The agent follows MigrationTarget.watch.
 	Watches bool `protobuf:"varint,10,opt,name=watches,proto3" json:"watches,omitempty"`

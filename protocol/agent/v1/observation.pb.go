@@ -24,7 +24,7 @@ const (
 )
 
 // Observation describes the running Cassandra, which may differ from cassandra.yaml. Each part is absent if it is not known.
-// It must stay below 4,096 bytes, because earlier controllers refuse more in fields that they do not know.
+// It must stay below 4,096 bytes, because controllers refuse more in fields that they do not know.
 type Observation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`

@@ -32,7 +32,7 @@ type GrantRole struct {
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
 	// "system", or the full name of a tenant or cluster.
 	Scope string `protobuf:"bytes,3,opt,name=scope,proto3" json:"scope,omitempty"`
-	// 0 for a binding that does not expire. Ignored until schema 9512 is in force.
+	// 0 for a binding that does not expire.
 	LifetimeMs    int64 `protobuf:"varint,4,opt,name=lifetime_ms,json=lifetimeMs,proto3" json:"lifetime_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -392,9 +392,9 @@ type SetApplication struct {
 	Templates   []string               `protobuf:"bytes,8,rep,name=templates,proto3" json:"templates,omitempty"`
 	// The revision that is replaced; 0 registers the application.
 	Revision uint64 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Whether its bundles and certificates may renew themselves. Ignored before schema 9710.
+	// Whether its bundles and certificates may renew themselves.
 	SelfRenewal bool `protobuf:"varint,175,opt,name=self_renewal,json=selfRenewal,proto3" json:"self_renewal,omitempty"`
-	// Whether its certificates may have the names of nodes. Ignored before schema 10300.
+	// Whether its certificates may have the names of nodes. Read once the upgrade from 1.2.0 is finalized.
 	AllowNodeNames bool `protobuf:"varint,176,opt,name=allow_node_names,json=allowNodeNames,proto3" json:"allow_node_names,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -507,7 +507,7 @@ func (x *SetApplication) GetAllowNodeNames() bool {
 	return false
 }
 
-// DeleteApplication deletes an application. Since schema 10300, it also ends its bundles, roles and certificates.
+// DeleteApplication deletes an application. Once the upgrade from 1.2.0 is finalized, it also ends its bundles, roles and certificates.
 type DeleteApplication struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`

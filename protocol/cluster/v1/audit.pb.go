@@ -70,7 +70,7 @@ func (x *RecordEvents) GetBodies() [][]byte {
 	return nil
 }
 
-// ConvertAuditRows turns the newest audit rows of earlier releases into events. Replies Empty.
+// ConvertAuditRows turns the newest rows of the plain audit table into events. Replies Empty.
 type ConvertAuditRows struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rows          uint32                 `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`

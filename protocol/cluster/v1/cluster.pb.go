@@ -374,7 +374,7 @@ type PingResponse struct {
 	DiskFree float64 `protobuf:"fixed64,14,opt,name=disk_free,json=diskFree,proto3" json:"disk_free,omitempty"`
 	// SHA-256 of the roots of the system CA that its verifier uses now.
 	Trusts [][]byte `protobuf:"bytes,140,rep,name=trusts,proto3" json:"trusts,omitempty"`
-	// Numbers of the schema's migrations and changes that its program knows; empty from a program of the first release.
+	// Numbers of the schema's migrations and changes that its program knows.
 	Schema []uint32 `protobuf:"varint,141,rep,packed,name=schema,proto3" json:"schema,omitempty"`
 	// Why the leader could not change the schema; empty when it could.
 	SchemaProblem string `protobuf:"bytes,142,opt,name=schema_problem,json=schemaProblem,proto3" json:"schema_problem,omitempty"`

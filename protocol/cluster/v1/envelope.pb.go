@@ -56,17 +56,16 @@ type Envelope struct {
 	// IP address of the caller, for the audit event.
 	Source string `protobuf:"bytes,120,opt,name=source,proto3" json:"source,omitempty"`
 	// Resource that the caller's request named. The audit event uses it if the command changes nothing.
-	Resource string `protobuf:"bytes,121,opt,name=resource,proto3" json:"resource,omitempty"`
-	// Apply ignores it until schema 9450 is in force.
+	Resource     string        `protobuf:"bytes,121,opt,name=resource,proto3" json:"resource,omitempty"`
 	Precondition *Precondition `protobuf:"bytes,122,opt,name=precondition,proto3" json:"precondition,omitempty"`
-	// Level of the caller, if the command places or lifts a restriction. Apply ignores it until schema 9520 is in force.
+	// Level of the caller, if the command places or lifts a restriction.
 	Level *RestrictionLevel `protobuf:"bytes,152,opt,name=level,proto3" json:"level,omitempty"`
 	// Index of the state on which the caller was authorised, unless a quorum has confirmed that. The leader refuses the command if
-	// credentials or roles have changed since. Set only since schema 10200.
+	// credentials or roles have changed since.
 	AuthorizedAt uint64 `protobuf:"varint,160,opt,name=authorized_at,json=authorizedAt,proto3" json:"authorized_at,omitempty"`
 	// Term in which the leader checked authorized_at. Apply refuses the command in an entry of another term.
 	CheckedInTerm uint64 `protobuf:"varint,161,opt,name=checked_in_term,json=checkedInTerm,proto3" json:"checked_in_term,omitempty"`
-	// Set by the leader if the stamp does not continue the state clock. Apply ignores it until schema 10300 is in force.
+	// Set by the leader if the stamp does not continue the state clock. Apply reads it once the upgrade from 1.2.0 is finalized.
 	StepsClock    bool `protobuf:"varint,162,opt,name=steps_clock,json=stepsClock,proto3" json:"steps_clock,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

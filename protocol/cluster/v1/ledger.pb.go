@@ -120,7 +120,7 @@ type RecordCertificate struct {
 	Rules uint64 `protobuf:"varint,91,opt,name=rules,proto3" json:"rules,omitempty"`
 	// Set for an application's certificate of a tenant that is bound to regions. der, subject and names are then empty.
 	Sealed *SealedCertificate `protobuf:"bytes,134,opt,name=sealed,proto3" json:"sealed,omitempty"`
-	// CSM itself serves this certificate, so it passes a full outbox. Read since schema 9662.
+	// CSM itself serves this certificate, so it passes a full outbox.
 	Own           bool `protobuf:"varint,130,opt,name=own,proto3" json:"own,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -360,7 +360,7 @@ type RecordedCertificate struct {
 	Issuer    string                 `protobuf:"bytes,3,opt,name=issuer,proto3" json:"issuer,omitempty"`
 	RenewAtMs int64                  `protobuf:"varint,4,opt,name=renew_at_ms,json=renewAtMs,proto3" json:"renew_at_ms,omitempty"`
 	Repeated  bool                   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`
-	// Key of the new row in the ledger. 0 means the raft index, as before schema 1300.
+	// Key of the new row in the ledger. 0 means the raft index.
 	Seq           uint64 `protobuf:"varint,130,opt,name=seq,proto3" json:"seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -609,7 +609,7 @@ func (x *RevokedCertificate) GetReason() uint32 {
 }
 
 // RevokeCertificates revokes a batch. Unlike RevokeCertificate it also replaces the reason of a certificate that was revoked
-// for a milder one. Older controllers do not know it: it is proposed once every member does.
+// for a milder one.
 type RevokeCertificates struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Tenant string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`

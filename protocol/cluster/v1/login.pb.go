@@ -177,7 +177,7 @@ type CreateUser struct {
 	Username    string                 `protobuf:"bytes,3,opt,name=username,proto3" json:"username,omitempty"`
 	DisplayName string                 `protobuf:"bytes,4,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
 	Email       string                 `protobuf:"bytes,5,opt,name=email,proto3" json:"email,omitempty"`
-	// In PHC string format, and sealed since schema 10170. Empty for a user without a password.
+	// In PHC string format, and sealed. Empty for a user without a password.
 	PasswordHash string `protobuf:"bytes,6,opt,name=password_hash,json=passwordHash,proto3" json:"password_hash,omitempty"`
 	// The user must change the password after the first login.
 	Temporary     bool `protobuf:"varint,7,opt,name=temporary,proto3" json:"temporary,omitempty"`
@@ -270,7 +270,7 @@ type UpdateUser struct {
 	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	DisplayName *string                `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3,oneof" json:"display_name,omitempty"`
 	Email       *string                `protobuf:"bytes,3,opt,name=email,proto3,oneof" json:"email,omitempty"`
-	// Replaces the links to the person's other accounts, for a user of any source. Ignored until schema 9510 is in force.
+	// Replaces the links to the person's other accounts, for a user of any source.
 	SamePerson    *LinkedAccounts `protobuf:"bytes,4,opt,name=same_person,json=samePerson,proto3" json:"same_person,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -740,7 +740,7 @@ func (x *SetUserPassword) GetKeepSession() string {
 	return ""
 }
 
-// SealPasswordHashes replaces the password hashes that an earlier release stored with their sealed forms.
+// SealPasswordHashes replaces stored password hashes that are not sealed with their sealed forms.
 type SealPasswordHashes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Users         []*SealedHashes        `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
@@ -1565,7 +1565,7 @@ type CreateAPIKey struct {
 	Permissions []string               `protobuf:"bytes,5,rep,name=permissions,proto3" json:"permissions,omitempty"`
 	Scope       string                 `protobuf:"bytes,6,opt,name=scope,proto3" json:"scope,omitempty"`
 	LifetimeMs  int64                  `protobuf:"varint,7,opt,name=lifetime_ms,json=lifetimeMs,proto3" json:"lifetime_ms,omitempty"`
-	// Since schema 9601: the lifetime begins again at each recorded use.
+	// The lifetime begins again at each recorded use.
 	Renews        bool `protobuf:"varint,100,opt,name=renews,proto3" json:"renews,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1661,7 +1661,7 @@ func (x *CreateAPIKey) GetRenews() bool {
 type DeleteAPIKey struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Since schema 10300: also end the keys, login links and join tokens that were made with it.
+	// Once the upgrade from 1.2.0 is finalized: also end the keys, login links and join tokens that were made with it.
 	Descendants   bool `protobuf:"varint,2,opt,name=descendants,proto3" json:"descendants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1715,7 +1715,7 @@ func (x *DeleteAPIKey) GetDescendants() bool {
 type RecordAPIKeyUse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Ids   []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
-	// Since schema 9601: extend the keys that were created with renews.
+	// Extend the keys that were created with renews.
 	Renew         bool `protobuf:"varint,100,opt,name=renew,proto3" json:"renew,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

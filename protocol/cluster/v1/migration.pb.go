@@ -621,7 +621,7 @@ func (x *TakeOverMigration) GetMigration() string {
 	return ""
 }
 
-// InheritProtections declares the protections of a cluster that an earlier release secured.
+// InheritProtections declares the protections of a secured cluster that has none stored.
 type InheritProtections struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`

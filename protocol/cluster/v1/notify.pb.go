@@ -655,7 +655,7 @@ type SetNotificationSettings struct {
 	ExpiryThresholdsMs  []int64  `protobuf:"varint,3,rep,packed,name=expiry_thresholds_ms,json=expiryThresholdsMs,proto3" json:"expiry_thresholds_ms,omitempty"`
 	RaiseAfterMs        int64    `protobuf:"varint,4,opt,name=raise_after_ms,json=raiseAfterMs,proto3" json:"raise_after_ms,omitempty"`
 	ResolveAfterMs      int64    `protobuf:"varint,5,opt,name=resolve_after_ms,json=resolveAfterMs,proto3" json:"resolve_after_ms,omitempty"`
-	// Both are unset for their defaults, and until schema 9530 is in force.
+	// Both are unset for their defaults.
 	RepeatAfterMs int64  `protobuf:"varint,10,opt,name=repeat_after_ms,json=repeatAfterMs,proto3" json:"repeat_after_ms,omitempty"`
 	WebUrl        string `protobuf:"bytes,11,opt,name=web_url,json=webUrl,proto3" json:"web_url,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -234,7 +234,7 @@ type RenewPerson struct {
 	Name              string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	CertificateSha256 []byte                 `protobuf:"bytes,2,opt,name=certificate_sha256,json=certificateSha256,proto3" json:"certificate_sha256,omitempty"`
 	KeySha256         []byte                 `protobuf:"bytes,3,opt,name=key_sha256,json=keySha256,proto3" json:"key_sha256,omitempty"`
-	// Since schema 9600: SHA-256 of the certificate that asked. It identifies a holder whose key is not yet recorded.
+	// SHA-256 of the certificate that asked. It identifies a holder whose key is not yet recorded.
 	PreviousSha256 []byte `protobuf:"bytes,100,opt,name=previous_sha256,json=previousSha256,proto3" json:"previous_sha256,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

@@ -36,7 +36,7 @@ type SetPodRule struct {
 	ServiceAccount string   `protobuf:"bytes,5,opt,name=service_account,json=serviceAccount,proto3" json:"service_account,omitempty"`
 	Domain         string   `protobuf:"bytes,6,opt,name=domain,proto3" json:"domain,omitempty"`
 	Networks       []string `protobuf:"bytes,7,rep,name=networks,proto3" json:"networks,omitempty"`
-	// The rule's further settings as JSON (pods.RuleOptions). Apply reads them since schema 9730.
+	// The rule's further settings as JSON (pods.RuleOptions).
 	Options       []byte `protobuf:"bytes,185,opt,name=options,proto3" json:"options,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -325,7 +325,7 @@ type RecordScan struct {
 	// The revision of the scan.
 	Revision  uint64             `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	Endpoints []*ScannedEndpoint `protobuf:"bytes,4,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
-	// Hosts whose results are now complete. Their endpoints from other runs are deleted. Only earlier releases set it.
+	// Hosts whose results are now complete. Their endpoints from other runs are deleted. Only stored commands have it.
 	FinishedHosts []string `protobuf:"bytes,5,rep,name=finished_hosts,json=finishedHosts,proto3" json:"finished_hosts,omitempty"`
 	// scan.Tally as JSON, which Apply stores unread. It is empty if more results of the same hosts follow.
 	Tally []byte `protobuf:"bytes,6,opt,name=tally,proto3" json:"tally,omitempty"`
