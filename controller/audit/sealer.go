@@ -3,8 +3,6 @@ package audit
 import (
 	"context"
 
-	"github.com/jonboulle/clockwork"
-
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/release"
