@@ -2710,7 +2710,7 @@ components:
           description: of interest to a security team
           type: boolean
         seq:
-          description: position in the log, for proofs; absent until an upgrade has sealed the entry
+          description: position in the log, for proofs
           examples:
             - 815
           format: int64

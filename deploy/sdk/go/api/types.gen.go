@@ -502,7 +502,7 @@ type AuditEntry struct {
 	Revision      int64             `json:"revision"`          // raft index of the command that recorded it
 	Sealed        bool              `json:"sealed,omitzero"`   // its reason, message or values are left out, because its tenant's key is in other regions or shredded
 	Security      bool              `json:"security,omitzero"` // of interest to a security team
-	Seq           int64             `json:"seq,omitzero"`      // position in the log, for proofs; absent until an upgrade has sealed the entry
+	Seq           int64             `json:"seq,omitzero"`      // position in the log, for proofs
 	Severity      string            `json:"severity"`          // (known values: info, low, medium, high, critical)
 	Source        string            `json:"source,omitzero"`   // IP address of the caller
 	Tenant        string            `json:"tenant,omitzero"`
