@@ -44,6 +44,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 )
 
@@ -123,8 +124,8 @@ func newWorld(t *testing.T) *world {
 	ctx := t.Context()
 	above := &rotator{}
 	w := &world{t: t, above: above,
-		log: statetest.New(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
-			fleet.Module(above), joining.Module(), above.module())}
+		log: statetest.New(t, fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
+			fleet.Module(above), joining.Module(), above.module())...)}
 	// The controller's clock is a fake one; it is made to follow the real one, which the agent has.
 	w.log.Clock.Advance(time.Since(statetest.Start))
 	follow, stopClock := context.WithCancel(context.Background())

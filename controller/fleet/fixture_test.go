@@ -9,23 +9,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
-	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
-	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/reopening"
-	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 )
 
 const (
@@ -69,9 +64,8 @@ func newWorldWith(t testing.TB, g *above) *world {
 
 func worldOf(t testing.TB, modules ...state.Module) *world {
 	t.Helper()
-	modules = append(modules, joining.Module(), restriction.Module(), push.Module(), orders.Module(), protection.Module(), reopening.Module(),
-		database.Module())
-	w := &world{t: t, log: statetest.New(t, modules...), anchors: [][]byte{[]byte("anchor one")}}
+	modules = append(modules, joining.Module())
+	w := &world{t: t, log: statetest.New(t, fleettables.Complete(modules...)...), anchors: [][]byte{[]byte("anchor one")}}
 	w.Joining = joining.New(w.log.Store, w.log, w.log.Clock)
 	w.Fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(context.Context, string) ([][]byte, error) { return w.anchors, nil })
 	if _, err := w.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: "tenants/default/authorities/internal"},

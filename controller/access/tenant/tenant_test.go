@@ -16,11 +16,12 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 )
 
 func released(t *testing.T) (*statetest.Log, *tenant.Tenants) {
-	log := statetest.Released(t, fleet.Module(rollout.Gate{}, rotation.Guard()), authority.Module(), rules.Module(),
-		ledger.Module(authority.Issuers{}), tenant.Module())
+	log := statetest.Released(t, fleettables.Complete(fleet.Module(rollout.Gate{}, rotation.Guard()), authority.Module(), rules.Module(),
+		ledger.Module(authority.Issuers{}), tenant.Module())...)
 	return log, tenant.New(log.Store, log, log.Clock)
 }
 

@@ -17,6 +17,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 )
 
 const (
@@ -39,7 +40,7 @@ func (b *bundles) CreateTemporary(_ context.Context, t Temporary, _ string) (Bun
 // newService has one node, which asks for no login.
 func newService(t *testing.T) (Service, *statetest.Log, *bundles) {
 	var rows statetest.Seeder
-	log, b := statetest.New(t, fleet.Module(), database.Module(), Module(), rows.Module()), &bundles{}
+	log, b := statetest.New(t, fleettables.Complete(fleet.Module(), database.Module(), Module(), rows.Module())...), &bundles{}
 	instance, err := proto.Marshal(&agentv1.InstanceFacts{Authenticator: "AllowAllAuthenticator"})
 	if err != nil {
 		t.Fatal(err)

@@ -24,10 +24,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
-	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
-	"github.com/cassandra-security-manager/csm/controller/fleet/push"
-	"github.com/cassandra-security-manager/csm/controller/fleet/reopening"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -35,7 +31,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
-	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -45,6 +40,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 )
 
 const (
@@ -72,9 +68,8 @@ func newWorld(t testing.TB) *world {
 	t.Helper()
 	ctx := t.Context()
 	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
-		fleet.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module(),
-		restriction.Module(), push.Module(), orders.Module(), protection.Module(), reopening.Module()}
-	w := &world{t: t, log: statetest.New(t, modules...)}
+		fleet.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module()}
+	w := &world{t: t, log: statetest.New(t, fleettables.Complete(modules...)...)}
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})
 	w.must(err)
 	keys := keyring.New(w.log.Store, w.log, kek, "c1")

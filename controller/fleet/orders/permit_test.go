@@ -26,6 +26,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 )
 
 const (
@@ -49,7 +50,7 @@ type fixture struct {
 func newFixture(t *testing.T, signerName string) *fixture {
 	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard), fleet.Module(),
 		joining.Module(), members.Module(), access.Module(), orders.Module()}
-	f := &fixture{t: t, log: statetest.New(t, modules...)}
+	f := &fixture{t: t, log: statetest.New(t, fleettables.Complete(modules...)...)}
 
 	f.createCluster()
 	for _, name := range []string{corp, other} {
@@ -232,7 +233,7 @@ func TestAReviewReportsAWithdrawalThatFailed(t *testing.T) {
 }
 
 func TestAReviewReadsNoOrdersBeforeTheirTablesExist(t *testing.T) {
-	s := &orders.Service{Store: statetest.New(t, keyring.Module()).Store}
+	s := &orders.Service{Store: statetest.New(t, fleettables.Complete(keyring.Module())...).Store}
 	if err := s.Review(t.Context()); err != nil {
 		t.Error(err)
 	}

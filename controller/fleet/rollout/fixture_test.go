@@ -22,6 +22,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 )
 
 const (
@@ -96,7 +97,8 @@ func owner() state.Module {
 // newWorld is a ring of proved nodes, named n1, n2 and so on, in the racks that are given.
 func newWorld(t testing.TB, racks ...string) *world {
 	t.Helper()
-	w := &world{t: t, log: statetest.New(t, fleet.Module(rollout.Gate{}), joining.Module(), rollout.Module(), recorder(), owner())}
+	modules := fleettables.Complete(fleet.Module(rollout.Gate{}), joining.Module(), rollout.Module(), recorder(), owner())
+	w := &world{t: t, log: statetest.New(t, modules...)}
 	w.joining = joining.New(w.log.Store, w.log, w.log.Clock)
 	w.fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(context.Context, string) ([][]byte, error) {
 		return [][]byte{[]byte("anchor")}, nil

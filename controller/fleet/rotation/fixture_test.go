@@ -29,6 +29,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 )
 
 const (
@@ -148,8 +149,8 @@ func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.
 	if waves == (rotation.Rollouts{}) {
 		gates = append(gates, rollout.Gate{})
 	}
-	w.log = open(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
-		fleet.Module(gates...), joining.Module(), podJoins(), rollout.Module(), rotation.ModuleWithout(without, waves))
+	w.log = open(t, fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
+		fleet.Module(gates...), joining.Module(), podJoins(), rollout.Module(), rotation.ModuleWithout(without, waves))...)
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	w.must(err)
 	ring := keyring.New(w.log.Store, w.log, kek, "csm1")

@@ -30,6 +30,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 )
 
 var ctx = context.Background()
@@ -75,8 +76,8 @@ var controllers = []string{"csm1", "csm2", "csm3"}
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	l := statetest.New(t, members.Module(), keyring.Module(), authority.Module(),
-		ledger.Module(authority.Issuers{}, move.Guard), fleet.Module(), joining.Module(), access.Module(), systemca.Module())
+	l := statetest.New(t, fleettables.Complete(members.Module(), keyring.Module(), authority.Module(),
+		ledger.Module(authority.Issuers{}, move.Guard), fleet.Module(), joining.Module(), access.Module(), systemca.Module())...)
 	w := &world{t: t, log: l, leaf: map[string]*x509.Certificate{}, chain: map[string][]*x509.Certificate{}}
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})
 	w.must(err)

@@ -27,6 +27,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
 )
 
@@ -39,7 +40,7 @@ type system struct {
 }
 
 func newSystem(t *testing.T, token *rudehsm.Token) system {
-	l := statetest.New(t, keyring.Module(), hsmlog.Module(), authority.Module(), ledger.Module(authority.Issuers{}))
+	l := statetest.New(t, fleettables.Complete(keyring.Module(), hsmlog.Module(), authority.Module(), ledger.Module(authority.Issuers{}))...)
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	must(t, err)
 	ring, tokens, recorder := keyring.New(l.Store, l, kek, "csm1"), open(t, configOf(t, "a", token)), hsmlog.NewRecorder("csm1", l, l.Clock)

@@ -52,7 +52,7 @@ func TestImportsPointDown(t *testing.T) {
 }
 
 // belowShared are the packages of internal/ on which shared/ builds. The others build on shared/.
-var belowShared = strings.Fields("authreads backoff ber clip duration probe spelling textfile")
+var belowShared = strings.Fields("authreads backoff ber clip duration probe textfile")
 
 // libraryDepth orders what the programs share, from the top. It is 0 for a package of a program.
 func libraryDepth(path string) int {
