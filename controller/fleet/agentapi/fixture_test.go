@@ -24,6 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -68,7 +69,7 @@ func newWorld(t testing.TB) *world {
 	t.Helper()
 	ctx := t.Context()
 	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
-		fleet.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module()}
+		fleet.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module(), orders.Module()}
 	w := &world{t: t, log: statetest.New(t, fleettables.Complete(modules...)...)}
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})
 	w.must(err)

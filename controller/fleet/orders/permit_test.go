@@ -232,13 +232,6 @@ func TestAReviewReportsAWithdrawalThatFailed(t *testing.T) {
 	}
 }
 
-func TestAReviewReadsNoOrdersBeforeTheirTablesExist(t *testing.T) {
-	s := &orders.Service{Store: statetest.New(t, fleettables.Complete(keyring.Module())...).Store}
-	if err := s.Review(t.Context()); err != nil {
-		t.Error(err)
-	}
-}
-
 func TestAFreezeStopsATrialBeforeItReachesTheSigner(t *testing.T) {
 	f := newFixture(t, machine)
 	f.freeze()

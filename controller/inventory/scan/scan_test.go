@@ -22,6 +22,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
+	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
@@ -59,7 +60,7 @@ func newFixture(t *testing.T) *fixture {
 		})
 	}}
 	f.log = statetest.New(t, scan.Module(), jobs.Module(), ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(),
-		access.Module(), alert.Module(), state.Module{Name: "tenant", Migrations: tenant.Module().Migrations}, rows)
+		access.Module(), alert.Module(), holder.Module(), state.Module{Name: "tenant", Migrations: tenant.Module().Migrations}, rows)
 	runner := jobs.New(jobs.Options{Controller: "csm1", Store: f.log.Store, Log: f.log, Clock: f.log.Clock,
 		Logger: slog.New(slog.DiscardHandler)})
 	f.Scanner = &scan.Scanner{Store: f.log.Store, Log: f.log, Jobs: runner, Clock: f.log.Clock, Network: scan.Network{Dial: f.dial,

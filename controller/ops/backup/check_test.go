@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/ops/restore"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -135,7 +136,7 @@ func TestEveryControllerKnowsWhichKeyABackupNeeds(t *testing.T) {
 
 func TestAHeldSystemPrunesOnlyItsOwnBackups(t *testing.T) {
 	var rows statetest.Seeder
-	f, all := newFixture(t), append([]state.Module{rows.Module()}, modules...)
+	f, all := newFixture(t), append([]state.Module{rows.Module(), restore.Module()}, modules...)
 	migrations, err := state.Numbers(all)
 	f.must(err)
 	f.log, f.migrations = statetest.New(t, all...), migrations

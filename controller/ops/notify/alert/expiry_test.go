@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -144,7 +145,7 @@ func TestWhichCertificatesRaiseWhichAlert(t *testing.T) {
 			t.Parallel()
 			s := &sources{t: t}
 			s.Log = statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(), scan.Module(), Module(),
-				s.rows.Module())
+				holder.Module(), s.rows.Module())
 			for node, agent := range map[string]string{n1: "active", n2: "suspended", removed: "revoked"} {
 				s.rows.Insert(t, s.Log, "nodes", statetest.Row{"name": node, "uid": node, "cluster": prod})
 				s.rows.Insert(t, s.Log, "agents", statetest.Row{"uid": node, "state": agent})
