@@ -135,21 +135,22 @@ func (n *Node) stepToFloor(ctx context.Context, waited time.Duration) error {
 		return n.raft.LeadershipTransfer().Error()
 	}
 
-	hasTail := false
-	for _, err := range n.tail(n.raft.LastIndex()) {
-		hasTail = err == nil
-		break
+	tail := 0
+	for range n.tail(n.raft.LastIndex()) {
+		if tail++; tail > conversion.MaxTail {
+			break
+		}
 	}
 
-	switch action, id := conversion.Choose(conversion.Voter{Applied: n.store.Applied()}, others, hasTail, waited); action {
+	switch action, id := conversion.Choose(conversion.Voter{Applied: n.store.Applied()}, others, tail, waited); action {
 	case conversion.HandOver:
 		return n.TransferLeadership(ctx, n.dir.name(id))
 	case conversion.AwaitVoter:
 		return fault.New(fault.Unavailable, "voter-awaited", "%s does not answer, and its state may be further", n.dir.name(id)).
 			Do("start it; otherwise the conversion begins without it after %v", conversion.Patience)
 	case conversion.GiveUp:
-		return fault.New(fault.Refused, "conversion-failed", "no controller has a state, and the log begins in an earlier release").
-			Do("run the release that wrote the log once, which rebuilds the state, or restore a backup: csm-controller backup restore")
+		return fault.New(fault.Refused, "conversion-failed", "no controller that answers has a state near the end of the earlier release's log").
+			Do("start the others; or run that release once more, which applies the log; or restore a backup: csm-controller backup restore")
 	default:
 		return n.installState(ctx)
 	}

@@ -29,18 +29,22 @@ const (
 	HandOver
 	// AwaitVoter waits for the named voter, whose state may be further.
 	AwaitVoter
-	// GiveUp means that no voter has a state. Today's handlers cannot replay a whole old log faithfully.
+	// GiveUp means that no voter has a state, or none near the end of the log. Today's handlers cannot replay an old log faithfully.
 	GiveUp
 )
 
 // Patience is how long a leader waits for a silent voter, before it lets today's handlers apply the tail.
 const Patience = 2 * time.Minute
 
-// Choose decides for the leader self. hasTail says that its log has commands that its state lacks.
+// MaxTail is the most commands that go through today's handlers. A crash leaves a few. Many more mean that the old program
+// went on elsewhere, so one run of it here is the faithful way.
+const MaxTail = 1000
+
+// Choose decides for the leader self. tail counts the commands in its log that its state lacks.
 //
 // Each command must meet the rules of the release that acknowledged it, if any controller has applied it under those.
 // So an older program leads while one runs, and afterwards the furthest state is converted.
-func Choose(self Voter, others []Voter, hasTail bool, waited time.Duration) (_ Action, voter string) {
+func Choose(self Voter, others []Voter, tail int, waited time.Duration) (_ Action, voter string) {
 	if i := slices.IndexFunc(others, func(v Voter) bool { return v.IsOlder || v.IsAtFloor }); i >= 0 {
 		return HandOver, others[i].Name
 	}
@@ -52,9 +56,9 @@ func Choose(self Voter, others []Voter, hasTail bool, waited time.Duration) (_ A
 
 	silent := slices.IndexFunc(others, func(v Voter) bool { return v.IsSilent })
 	switch {
-	case self.Applied == 0:
+	case self.Applied == 0 || tail > MaxTail:
 		return GiveUp, ""
-	case hasTail && silent >= 0 && waited < Patience:
+	case tail > 0 && silent >= 0 && waited < Patience:
 		return AwaitVoter, others[silent].Name
 	}
 	return Convert, ""

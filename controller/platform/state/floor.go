@@ -106,7 +106,9 @@ func UseFile(ctx context.Context, dir string, modules []Module, fn func(*Offline
 }
 
 // IsBelowFloor is Store.IsBelowFloor for a file.
-func (f *OfflineFile) IsBelowFloor(ctx context.Context) (bool, error) { return f.known.isBelowFloor(ctx, f.w) }
+func (f *OfflineFile) IsBelowFloor(ctx context.Context) (bool, error) {
+	return f.known.isBelowFloor(ctx, f.w)
+}
 
 // RunToFloor runs the missing steps of the schema and then finish, in one transaction.
 func (f *OfflineFile) RunToFloor(ctx context.Context, finish func() error) error {
