@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"context"
 	"database/sql"
 	"errors"
 	"time"
@@ -119,8 +120,13 @@ func checkKey(a *state.Apply, tenant string, key []byte) error {
 	if err != nil || !some {
 		return err
 	}
+	return CheckKey(a.Context(), a.Querier(), tenant, key)
+}
+
+// CheckKey refuses a blocked key, by its SHA-256. Offline signing calls it, because no command records that certificate.
+func CheckKey(ctx context.Context, q state.Querier, tenant string, key []byte) error {
 	var at int64
-	err = a.QueryRow(`SELECT time FROM compromised_keys WHERE key_sha256 = ?1
+	err := q.QueryRowContext(ctx, `SELECT time FROM compromised_keys WHERE key_sha256 = ?1
 		UNION ALL SELECT time FROM tenant_compromised_keys WHERE key_sha256 = ?1 AND tenant = ?2 ORDER BY 1`, key, tenant).Scan(&at)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil

@@ -13,24 +13,34 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/owner"
 )
 
 // CheckConversion is the part of `config check` that tries the conversion of an older state, on a copy. It reports a
 // problem, so that a package does not restart one controller while the others still run the old program.
 func CheckConversion(ctx context.Context, cfg *settings.Config, problems *config.Problems) {
 	dir := startup.StateDir(cfg.DataDir)
-	if isNeeded, _ := conversion.IsNeeded(ctx, dir, Modules()); !isNeeded { // the start judges a missing or broken state
+	isNeeded, err := conversion.IsNeeded(ctx, dir, Modules())
+	if err != nil && !fault.HasReason(err, "no-state") {
+		problems.Add("data_dir", "holds a state of an unknown release: "+fault.From(err).Message,
+			"check the owner, the mode and the free space of "+dir+", and run this as the controller's user")
+	}
+	if !isNeeded {
+		return
+	}
+	if err := owner.Check(dir); err != nil { // the controller could not delete a copy that an interrupted trial leaves
+		problems.Add("data_dir", "holds the state of an earlier release", "to try its conversion, run this as the controller's user")
 		return
 	}
 
 	var ends []string
-	err := conversion.Rehearse(ctx, dir, Modules(), func(converted *state.Store) (err error) {
+	err = conversion.Rehearse(ctx, dir, Modules(), func(converted *state.Store) (err error) {
 		ends, err = holder.DescribePendingEnds(ctx, converted, time.Now())
 		return err
 	})
 	if err != nil {
 		problems.Add("data_dir", fmt.Sprintf("holds the state of an earlier release, and a trial of its conversion failed: %s", fault.From(err).Message),
-			"make room for three copies of the state; otherwise upgrade to 1.2.0 and finalize first")
+			"correct that; otherwise upgrade to 1.2.0 and finalize first")
 		return
 	}
 

@@ -6,14 +6,17 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -120,7 +123,8 @@ func TestACertificateIsSignedWithEveryControllerDeadAndRecordedLater(t *testing.
 		t.Fatalf("%v %s", err, res.Entry)
 	}
 
-	defer start(t, cfg)()
+	stop := sync.OnceFunc(start(t, cfg))
+	defer stop()
 	o.Share = keyring.NewSecret(bytes.Clone(share))
 	if _, err := recovery.OfflineIssue(ctx, o); !fault.HasReason(err, "controller-runs") {
 		t.Errorf("beside a running controller: %v", err)
@@ -141,6 +145,16 @@ func TestACertificateIsSignedWithEveryControllerDeadAndRecordedLater(t *testing.
 	if code, body := ask(t, cfg, opt.AdminOut, "/v1/tenants/default/certificates:search?query=n7.example"); code != http.StatusOK ||
 		strings.Count(body, `"serial"`) != 1 {
 		t.Errorf("it stands in the ledger once: %d %s", code, body)
+	}
+
+	revoke := fmt.Sprintf("/v1/tenants/default/certificates/%x:revoke", sha256.Sum256(leaf.Raw))
+	if code, body := post(t, cfg, opt.AdminOut, revoke, map[string]any{"reason": "keyCompromise"}); code != http.StatusOK {
+		t.Fatalf("revoke: %d %s", code, body)
+	}
+	stop()
+	o.Share = keyring.NewSecret(bytes.Clone(share))
+	if _, err := recovery.OfflineIssue(ctx, o); !fault.HasReason(err, "key-compromised") {
+		t.Errorf("for the compromised key: got %v, want key-compromised", err)
 	}
 }
 

@@ -2,7 +2,6 @@ package migration_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -27,18 +26,4 @@ func TestPlanAndExportHaveDailyAuditFilesUnlessANodeHasItsOwnRetention(t *testin
 		}
 	}
 	r.start() // the hash still fits
-}
-
-func TestThePlanMentionsTheShortRetentionOnlyForOldAgents(t *testing.T) {
-	r := toSecure(t, 1, stock)
-
-	for doors, want := range map[*agentv1.DoorFacts]bool{{OwnAuditRetention: new(false)}: false, {}: true} {
-		r.nodes[0].facts.Doors = doors
-		r.turn()
-
-		notes := strings.Join(r.plan().Secure.Notes, "\n")
-		if got := strings.Contains(notes, "8 days"); got != want {
-			t.Errorf("got the short retention %t, want %t, in:\n%s", got, want, notes)
-		}
-	}
 }

@@ -80,7 +80,7 @@ func plantFirst(cfg Config, store *state.Store) error {
 // AwaitConversion returns when the state is at the floor. Until then, only the members table may be read.
 func (n *Node) AwaitConversion(ctx context.Context) error {
 	if n.store.IsBelowFloor() {
-		n.cfg.Logger.Warn("the state is from an earlier release; waiting until all controllers run this one and have converted it")
+		n.cfg.Logger.Warn("the state is from an earlier release; the leader converts it once a majority runs this one and no older one answers")
 	}
 	for n.store.IsBelowFloor() {
 		if !pause(ctx, floorEvery) {
@@ -117,6 +117,9 @@ func (n *Node) leadToFloor(ctx context.Context) bool {
 		if awaitsState(n.store) && !pause(ctx, wait) {
 			return false
 		}
+		if wait == conversionRetry && len(n.otherVoters()) > 0 { // another voter's disk may have room
+			_ = n.raft.LeadershipTransfer().Error() // otherwise this one tries again
+		}
 	}
 	return true
 }
@@ -126,7 +129,9 @@ func (n *Node) stepToFloor(ctx context.Context, waited time.Duration) error {
 	var others []conversion.Voter
 	for _, s := range n.otherVoters() {
 		v := conversion.Voter{Name: string(s.ID), IsSilent: !n.contacts.fresh(string(s.ID))}
-		if answer := n.contacts.get(v.Name).answer; !v.IsSilent {
+		// A state beyond this log is the conversion of a leader that stopped before a majority had it. That voter cannot be
+		// elected any more, so the conversion starts again.
+		if answer := n.contacts.get(v.Name).answer; !v.IsSilent && answer.Applied <= n.raft.LastIndex() {
 			v.IsOlder, v.IsAtFloor, v.Applied = answer.Floor < state.Floor, !answer.AwaitsState, answer.Applied
 		}
 		others = append(others, v)
@@ -173,7 +178,7 @@ func (n *Node) tail(last uint64) iter.Seq2[*raft.Log, error] {
 }
 
 // installState makes the leader's state a snapshot that every follower must take, after a conversion if it needs one.
-// The snapshot's rename is the commit point: before it, no state has changed.
+// Until the snapshot is complete, no state has changed.
 func (n *Node) installState(ctx context.Context) (err error) {
 	// A command between the copy and the snapshot would be acknowledged and then lost.
 	if err := n.appending.Acquire(ctx, MaxInFlight); err != nil {
@@ -227,9 +232,12 @@ func (n *Node) writeState(ctx context.Context, w io.Writer, last, term uint64) e
 	began := time.Now()
 	n.cfg.Logger.Info("converting the state", "applied", n.store.Applied(), "last", last)
 	refused, err := conversion.Job{Store: n.store, Tail: n.tail(last), Index: last + indexGap + 1, Term: term}.Write(ctx, w)
-	if err != nil {
-		return fault.Wrap(err, fault.Refused, "conversion-failed", "the state cannot be converted; nothing was changed").
-			Do("make room for three copies of the state in %s; otherwise upgrade to 1.2.0 and finalize first", n.cfg.DataDir)
+	if fault.HasReason(err, "conversion-failed") {
+		return err
+	}
+	if err != nil { // the remedy of a cause would be about the copy
+		return fault.New(fault.Refused, "conversion-failed", "the state cannot be converted, and nothing was changed: %s", fault.From(err).Message).
+			Do("check the disk of %s; otherwise upgrade to 1.2.0 and finalize first", n.cfg.DataDir)
 	}
 	for _, r := range refused {
 		n.cfg.Logger.Warn("the conversion refused a command of the log", "index", r.Index, "command", r.Kind, "actor", r.Actor, "error", r.Message)

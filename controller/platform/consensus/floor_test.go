@@ -1,10 +1,14 @@
 package consensus
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/startup"
+	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -78,5 +82,69 @@ func TestAFollowerBelowTheFloorGetsTheLeadersStateAndNoWriteIsLost(t *testing.T)
 	w.identical(leader, 3)
 	if got := len(follower.written()); got < writes {
 		t.Errorf("got %d writes, want %d", got, writes)
+	}
+}
+
+func TestAConversionThatOnlyItsLeaderHasIsReplaced(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	boxes := w.cluster("a", "b", "c")
+	a, b, c := boxes[0], boxes[1], boxes[2]
+	a.mustWrite("one")
+	b.reads(a)
+	c.reads(a)
+	for _, x := range boxes {
+		x.kill()
+	}
+
+	// b and c begin a term of their own, which a's state will lack.
+	b.start()
+	c.start()
+	b.mustWrite("two")
+	c.reads(b)
+	b.kill()
+	c.kill()
+
+	a.plantConverted()
+	for _, x := range boxes {
+		x.more = higherFloor
+		x.start()
+	}
+	w.converted(b, c)
+	a.mustWrite("three")
+	w.identical(a, 3)
+	if got := a.written(); !got["two"] {
+		t.Errorf("got the writes %v, want the majority's too", got)
+	}
+}
+
+// plantConverted leaves what a leader has that is killed right after it wrote its converted snapshot.
+func (b *box) plantConverted() {
+	t := b.w.t
+	t.Helper()
+	b.start()
+	conf := b.node.raft.GetConfiguration().Configuration()
+	b.kill()
+
+	b.more = higherFloor
+	store, err := b.openStore(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	snapshots, err := startup.Snapshots(b.dir, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	job := conversion.Job{Store: store, Tail: func(func(*raft.Log, error) bool) {}, Index: store.Applied() + indexGap, Term: store.AppliedTerm()}
+	_, codec := raft.NewInmemTransport("")
+	sink, err := snapshots.Create(raft.SnapshotVersionMax, job.Index, job.Term, conf, 1, codec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = job.Write(t.Context(), sink)
+	if err := errors.Join(err, sink.Close()); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -42,13 +42,16 @@ type Job struct {
 	Index, Term uint64
 }
 
-// Write writes the converted state to w, as a snapshot. It needs room for about three copies of the state.
+// Write writes the converted state to w, as a snapshot.
 func (j Job) Write(ctx context.Context, w io.Writer) (refused []Refusal, err error) {
 	dir, err := j.Store.Scratch()
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	if err := CheckRoom(filepath.Dir(dir)); err != nil {
+		return nil, err
+	}
 
 	options := j.Store.OptionsForCopy(filepath.Join(dir, "state"))
 	if err := j.Store.CopyTo(ctx, options.Dir); err != nil {

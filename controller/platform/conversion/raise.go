@@ -36,6 +36,10 @@ func Raise(ctx context.Context, dir string, modules []state.Module) error {
 
 // Rehearse converts a copy of the state in dir, lets look read it, and deletes it. Its controller may run.
 func Rehearse(ctx context.Context, dir string, modules []state.Module, look func(*state.Store) error) (err error) {
+	if err := CheckRoom(dir); err != nil {
+		return err
+	}
+
 	scratch, err := state.Scratch(dir)
 	if err != nil {
 		return err

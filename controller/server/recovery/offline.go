@@ -82,15 +82,22 @@ type OfflineResult struct {
 // notedLog stands in for the log during offline issuance. It keeps the one RecordCertificate for the entry and refuses
 // all other commands.
 type notedLog struct {
+	store *state.Store
 	now   func() time.Time
 	noted *clusterv1.RecordCertificate
 }
 
-func (l *notedLog) Propose(_ context.Context, p state.Proposal) (state.Result, error) {
+func (l *notedLog) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
 	c, ok := p.Command.(*clusterv1.RecordCertificate)
 	if !ok || l.noted != nil {
 		return state.Result{}, fault.New(fault.Refused, "offline", "nothing else is changed offline")
 	}
+	if err := l.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		return ledger.CheckKey(ctx, q, c.Tenant, c.KeySha256)
+	}); err != nil {
+		return state.Result{}, err
+	}
+
 	l.noted = proto.Clone(c).(*clusterv1.RecordCertificate)
 	sum := certificate.Fingerprint(c.Der)
 	return state.Result{Reply: &clusterv1.RecordedCertificate{Name: ledger.Name(c.Tenant, sum[:]), Issuer: c.Issuer,
@@ -180,7 +187,7 @@ func (o OfflineOptions) sign(ctx context.Context, dir string, in datadir.Install
 		return err
 	}
 	defer func() { err = errors.Join(err, broken, store.Close()) }()
-	log := &notedLog{now: clock.Now}
+	log := &notedLog{store: store, now: clock.Now}
 	ring := keyring.New(store, log, kek, keyring.RecoveryRecipient)
 	if err := ring.Unseal(ctx); err != nil {
 		return err

@@ -107,7 +107,7 @@ func (w world) signsOffline(b backupView) {
 	dir := w.t.TempDir()
 	csr := filepath.Join(dir, "csr")
 	w.must(os.WriteFile(csr, []byte(request(w.t, "night.example")), 0o600))
-	args := []string{"certificate", "issue-offline", "--backup", strings.TrimPrefix(b.Location, "file://"), "--share", w.Recovery(),
+	args := []string{"offline", "issue", "--backup", strings.TrimPrefix(b.Location, "file://"), "--share", w.Recovery(),
 		"--csr", csr, "--ca", "tenants/default/authorities/prod",
 		"--reason", "INC-4711", "--yes", "--out", filepath.Join(dir, "out"), "--entry", filepath.Join(dir, "entry")}
 	without := exec.CommandContext(w.t.Context(), filepath.Join(w.Bin, "csm-controller"), args...)

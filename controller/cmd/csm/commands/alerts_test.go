@@ -45,8 +45,8 @@ func (u user) judgements() (byDoctor, byAlerts map[string]bool) {
 	u.must(json.Unmarshal([]byte(u.prints(0, "api GET /v1/tenants/default/diagnosis")), &d))
 	byDoctor, byAlerts = map[string]bool{}, map[string]bool{}
 	for _, f := range d.Findings {
-		// These two repeat leaf-expires and expires-frozen.
-		if f.Severity != doctor.Info && f.Code != "do-not-restart" && f.Code != "expires-frozen" {
+		// That one repeats leaf-expires.
+		if f.Severity != doctor.Info && f.Code != "do-not-restart" {
 			cluster, _, _ := strings.Cut(f.Resource, "/nodes/")
 			key := alert.CanonicalType(f.Code) + " " + cluster
 			byDoctor[key] = byDoctor[key] || f.Severity == doctor.Critical

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 )
@@ -46,6 +47,9 @@ func TestTheFirstDayReportNamesBlockersAndEndsWithTen(t *testing.T) {
 	one, two := u.w.Join(cluster, "n1"), u.w.Join(cluster, "n2")
 	one.Instance.Findings = []*agentv1.Finding{{Code: "kubernetes-volume", Severity: "error",
 		Message: "keystore is a link of a Kubernetes secret volume", Remedy: "copy it", Store: "node", Blocks: true, Line: 7}}
+	for _, a := range []*resttest.Agent{one, two} {
+		a.Store.Required = &agentv1.Names{Ips: []string{"10.0.0.1"}}
+	}
 	one.Instance.ConfigPath = "/etc/cassandra/cassandra.yaml"
 	one.Foreign(make("n1", 90*24*time.Hour, false, root).Raw, root.Raw)
 	two.Foreign(make("n2", 10*24*time.Hour, false, root).Raw, root.Raw)
