@@ -119,9 +119,9 @@ func TestTheBuilderSavesFiltersAndGroups(t *testing.T) {
 		"set x --chart bar":               "group by",
 		"set x --group-by key --sum key":  "not a number",
 		"set expiry":                      "built-in",
-		"run cbom --format pdf":            "json",
-		"run keys --days 3":                "no option days",
-		"run service-levels --month 11":    "not a month",
+		"run cbom --format pdf":           "json",
+		"run keys --days 3":               "no option days",
+		"run service-levels --month 11":   "not a month",
 	} {
 		u.csm(2, "report "+command, text)
 	}
