@@ -123,8 +123,8 @@ func TestACertificateIsSignedWithEveryControllerDeadAndRecordedLater(t *testing.
 		t.Fatalf("%v %s", err, res.Entry)
 	}
 
-	stop := sync.OnceFunc(start(t, cfg))
-	defer stop()
+	stop := sync.OnceValue(start(t, cfg))
+	defer func() { _ = stop() }()
 	o.Share = keyring.NewSecret(bytes.Clone(share))
 	if _, err := recovery.OfflineIssue(ctx, o); !fault.HasReason(err, "controller-runs") {
 		t.Errorf("beside a running controller: %v", err)
@@ -151,7 +151,9 @@ func TestACertificateIsSignedWithEveryControllerDeadAndRecordedLater(t *testing.
 	if code, body := post(t, cfg, opt.AdminOut, revoke, map[string]any{"reason": "keyCompromise"}); code != http.StatusOK {
 		t.Fatalf("revoke: %d %s", code, body)
 	}
-	stop()
+	if err := stop(); err != nil {
+		t.Fatal(err)
+	}
 	o.Share = keyring.NewSecret(bytes.Clone(share))
 	if _, err := recovery.OfflineIssue(ctx, o); !fault.HasReason(err, "key-compromised") {
 		t.Errorf("for the compromised key: got %v, want key-compromised", err)
