@@ -20,6 +20,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 )
 
 const (
@@ -63,7 +64,8 @@ func newWorldWith(t testing.TB, g *above) *world {
 
 func worldOf(t testing.TB, modules ...state.Module) *world {
 	t.Helper()
-	w := &world{t: t, log: statetest.New(t, append(modules, joining.Module())...), anchors: [][]byte{[]byte("anchor one")}}
+	modules = append(modules, joining.Module())
+	w := &world{t: t, log: statetest.New(t, fleettables.Complete(modules...)...), anchors: [][]byte{[]byte("anchor one")}}
 	w.Joining = joining.New(w.log.Store, w.log, w.log.Clock)
 	w.Fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(context.Context, string) ([][]byte, error) { return w.anchors, nil })
 	if _, err := w.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: "tenants/default/authorities/internal"},

@@ -8,16 +8,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/reopening"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// schemaForget is the alteration that allows nodes and clusters to be forgotten. It changes no table.
-const schemaForget = 558
 
 // Forget deletes a removed node, or a cluster without nodes, from every list. Its certificates, moves and audit entries
 // stay, and its agents' identities stay revoked.
@@ -139,15 +135,15 @@ var tenantData = []state.TenantData{
 	{Readable: "Clusters and nodes: names, addresses, stores, trusted CAs, health, and the clients that nodes see",
 		Tables: `cluster_lives.cluster nodes.name stores.node removals.node shared_names.cluster trust_anchors.trust_domain
 			external_anchors.cluster withdrawn_anchors.trust_domain ring_views.cluster ring_seen.node ring_health.node ring_looks.cluster
-			clients_seen.node clients_looked.node`, Since: state.ThoroughDeletion},
+			clients_seen.node clients_looked.node`},
 	{Readable: "How nodes join: join requests, hashes of tokens, and the pods that joined",
-		Tables: "node_tokens.cluster join_requests.cluster pod_joins.node pod_names.node", Since: state.ThoroughDeletion},
+		Tables: "node_tokens.cluster join_requests.cluster pod_joins.node pod_names.node"},
 	{Readable: "Proofs, requests to close connections, and freezes, with their reasons",
-		Tables: "port_proofs.node link_wishes.node freezes.scope freeze_alarms.scope", Since: state.ThoroughDeletion},
-	{Readable: "The addresses of the peers whose connections a node closes", Tables: "link_orders.node", Since: ring.SchemaLinkStages},
-	{Readable: "Hashes of the nodes' lists of clients", Tables: "client_lists.node", Since: ring.SchemaChanges},
+		Tables: "port_proofs.node link_wishes.node freezes.scope freeze_alarms.scope"},
+	{Readable: "The addresses of the peers whose connections a node closes", Tables: "link_orders.node"},
+	{Readable: "Hashes of the nodes' lists of clients", Tables: "client_lists.node"},
 	{Readable: "When nodes were removed, replaced or stolen", Tables: "node_ends.node"},
-	{Readable: "When the release of a cluster was prepared", Tables: "cluster_departures.cluster", Since: trust.DeparturesTable.Number},
+	{Readable: "When the release of a cluster was prepared", Tables: "cluster_departures.cluster"},
 	{Readable: "The settings of clusters", Tables: "clusters", Kept: "a cluster prevents the deletion"},
 	{Readable: "Agents: identities, addresses, and the keys with which they joined",
 		Tables: "agents agent_copies possessions node_token_uses join_challenges", Kept: "a revoked identity must stay revoked"},

@@ -5,7 +5,6 @@
 package refresh
 
 import (
-	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -16,7 +15,7 @@ import (
 func Module() state.Module {
 	return state.Module{Name: "refresh", Commands: func(r *state.Registry) {
 		r.Audit(&clusterv1.ExtendBundleVersion{}, bundle.Extended)
-		state.HandleSince(r, access.SchemaSelfRenewal, applyExtend)
+		state.Handle(r, applyExtend)
 	}}
 }
 

@@ -50,21 +50,21 @@ func newFixture(t *testing.T) *fixture {
 			e.Actor, e.Correlation = fmt.Sprint("user:u", i%11), fmt.Sprint("day", day)
 			batch = append(batch, e)
 		}
-		f.must(state.AppendEvents(l.Store, l)(t.Context(), rand.Text(), batch))
+		f.must(state.AppendEvents(l)(t.Context(), rand.Text(), batch))
 		l.Clock.Advance(24 * time.Hour)
 	}
 	return f
 }
 
 func (f *fixture) grow() {
-	f.must(audit.Sealer{Store: f.state.Store, Log: f.state, Clock: f.state.Clock, Origin: "test"}.Seal(f.t.Context()))
+	f.must(audit.Sealer{Store: f.state.Store, Log: f.state, Origin: "test"}.Seal(f.t.Context()))
 }
 
 // seal brings all events into a signed checkpoint.
 func (f *fixture) seal() audit.Progress {
 	f.t.Helper()
 	f.grow()
-	witness := audit.Witness{Audit: f.log, Log: f.state, Events: f.state.Recorder(), Controller: "csm1", Dir: f.dir}
+	witness := audit.Witness{Audit: f.log, Log: f.state, Events: f.state.Recorder(), Keyring: f.Keyring, Controller: "csm1", Dir: f.dir}
 	f.must(witness.Cosign(f.t.Context()))
 	return f.progress()
 }

@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/bootstrap"
 	"github.com/cassandra-security-manager/csm/controller/server/dev"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/internal/spelling"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
@@ -32,8 +32,7 @@ func root() *cobra.Command {
 	r.AddCommand(dev.Command(), initCommand(), joinCommand(), runCommand(), readyCommand(), adminCommand(), unsealCommand(),
 		snapshotCommand(), recoverCommand(), resetCommand(), offlineCommand(),
 		bootstrap.Command(load),
-		cli.ConfigCommand(settings.DefaultConfig, options))
-	spelling.Keep(r)
+		cli.ConfigCommand(settings.DefaultConfig, options, server.CheckConversion))
 	return r
 }
 

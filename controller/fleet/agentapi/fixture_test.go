@@ -24,6 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -40,6 +41,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
 )
 
 const (
@@ -63,12 +65,12 @@ type world struct {
 	address string
 }
 
-func newWorld(t testing.TB, more ...state.Module) *world {
+func newWorld(t testing.TB) *world {
 	t.Helper()
 	ctx := t.Context()
 	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
-		fleet.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module()}
-	w := &world{t: t, log: statetest.New(t, append(modules, more...)...)}
+		fleet.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module(), orders.Module()}
+	w := &world{t: t, log: statetest.New(t, fleettables.Complete(modules...)...)}
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})
 	w.must(err)
 	keys := keyring.New(w.log.Store, w.log, kek, "c1")

@@ -19,15 +19,11 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// Protocol is the newest version of the agents' protocol that this controller speaks.
-const Protocol = 1
 
 // reportPause is the minimum time between two recorded reports of one agent. Of the reports in between, only the newest
 // is kept.
@@ -48,9 +44,7 @@ type pusher struct {
 	resumed bool
 	// heldTarget is the hash of the target that the agent had at Hello. ringSum is the hash of its last ring view.
 	heldTarget, ringSum []byte
-	// takesHashes is Control.takes_hashes. clientsSum is the hash of the agent's last list of clients, and clients is that list
-	// until the state has it.
-	takesHashes         bool
+	// clientsSum is the hash of the agent's last list of clients, and clients is that list until the state has it.
 	clientsSum, clients []byte
 
 	lastTarget sum
@@ -96,16 +90,14 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	if hello == nil {
 		return fault.New(fault.Invalid, "no-hello", "a stream begins with Hello")
 	}
+	if err := checkRelease(hello.Agent); err != nil {
+		return err
+	}
 	if err := s.checkClock(hello.GetAgent().GetClock()); err != nil {
 		return err
 	}
-	if v := hello.GetAgent().GetProtocol(); v > Protocol {
-		return fault.New(fault.Refused, "protocol-newer", "the agent speaks version %d of the protocol, this controller %d", v, Protocol).
-			Do("update the controllers before the agents")
-	}
-	takesHashes := s.Store.InForce(ring.SchemaChanges)
 	report, err := fleet.Report{UID: c.UID, Incarnation: c.Incarnation, Agent: hello.Agent, Instance: hello.Instance,
-		Stores: hello.Stores, SplitsClients: takesHashes}.Encode()
+		Stores: hello.Stores}.Encode()
 	if err != nil {
 		return err
 	}
@@ -120,7 +112,7 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	defer func() { s.closeSession(x, connected) }()
 	p := &pusher{s: s, x: x, stream: stream, at: map[string]time.Time{}, reported: sumOfReport(report), reportedAt: s.Clock.Now(),
 		region: hello.GetAgent().GetChoice().GetRegion(), heldTarget: hello.TargetSha256, ringSum: report.RingSha256,
-		takesHashes: takesHashes, clientsSum: report.ClientListSha256}
+		clientsSum: report.ClientListSha256}
 	p.watchTarget(leafNames(c.Node, hello.Stores))
 	p.watches.proofs = s.Store.Watch(record.ProofSignal(c.Node))
 	defer p.close()
@@ -184,8 +176,7 @@ func (p *pusher) run(ctx context.Context) error {
 	relayTasks, stopRelays := p.s.Relays.Listen(p.x.Node)
 	defer stopRelays()
 
-	if err := p.sendControl(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()), KeepsRing: true,
-		TakesHashes: p.takesHashes}); err != nil {
+	if err := p.sendControl(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()), TakesHashes: true}); err != nil {
 		return err
 	}
 	for _, push := range []func(context.Context) error{p.checkIdentity, p.pushSystemCA, p.pushTarget, p.pushProofs, p.pushControllers} {
@@ -255,8 +246,7 @@ func (p *pusher) handleMessage(ctx context.Context, r received) error {
 		delete(p.at, "return")
 		poke(p.x.places)
 	}
-	report, err := fleet.Report{UID: p.x.UID, Incarnation: p.x.Incarnation, Agent: m.Agent, Instance: m.Instance, Stores: m.Stores,
-		SplitsClients: p.takesHashes}.Encode()
+	report, err := fleet.Report{UID: p.x.UID, Incarnation: p.x.Incarnation, Agent: m.Agent, Instance: m.Instance, Stores: m.Stores}.Encode()
 	if err != nil {
 		return err
 	}

@@ -21,8 +21,8 @@ const MethodNetwork = "network"
 
 const maxNetworkUses = 10_000
 
-// Only rows of MethodNetwork are asked for the column, so other reads work before the alteration.
-var networkTokens = state.Alteration{Number: 9950, Opens: "one join token for many hosts (csm cluster join-command --network)",
+// Only rows of MethodNetwork use the column.
+var networkTokens = state.Alteration{Number: 9950,
 	SQL: `ALTER TABLE node_tokens ADD COLUMN scope TEXT NOT NULL DEFAULT '{}'`}
 
 // NetworkTokenCreated is the audit event of a new network token.
@@ -30,7 +30,7 @@ var NetworkTokenCreated = events.Type{Name: "join-token.create-for-network", Sev
 	Doc: "A join token for the hosts of some networks was created."}
 
 func registerNetworkTokens(r *state.Registry) {
-	state.HandleSince(r, networkTokens.Number, applyCreateNetworkToken)
+	state.Handle(r, applyCreateNetworkToken)
 	r.Audit(&clusterv1.CreateNetworkToken{}, NetworkTokenCreated)
 	state.Describe(r, func(c *clusterv1.CreateNetworkToken, e events.Event) []events.Event {
 		return []events.Event{e.With("networks", strings.Join(c.Networks, ",")).With("domain", c.Domain)}

@@ -25,14 +25,14 @@ func (r *run) advance(f facts) []Reason {
 	if r.Ended != 0 {
 		return nil
 	}
-	if f.judgesEachRestart && (len(f.nodes) == 0 || len(r.members) == 0) {
+	if len(f.nodes) == 0 || len(r.members) == 0 {
 		r.setState(Aborted, "the last node was removed or replaced; plan again when a node has joined", f.now)
 		return nil
 	}
 
 	r.Asleep, r.Awaited, r.AwaitedUntil = false, nil, 0
 	r.followMembership(f)
-	if f.judgesEachRestart && r.isOvertaken(f) {
+	if r.isOvertaken(f) {
 		r.turnBack()
 	}
 	r.noteReports(f)
@@ -71,7 +71,7 @@ func (r *run) leavePass(f facts) []Reason {
 		r.stopWatching()
 		r.requestHealth(f)
 	}
-	if r.Turning && f.checksPeers {
+	if r.Turning {
 		r.Level = max(r.Level, r.highestLevel(f, runningSettings, fileSettings))
 	}
 
@@ -131,15 +131,19 @@ func (r *run) noteReports(f facts) {
 		n, name, trouble := f.node(m.node), resource.Last(m.node), ""
 		switch phase := phaseOf(m, n); {
 		case m.Done && r.hasDrifted(m, n):
+			flag := "--out"
+			if f.isRelease13 { // the text is stored
+				flag = "--out-dir"
+			}
 			trouble = fmt.Sprintf("the TLS settings of %s were changed outside of the migration; if configuration management did it, "+
-				"give it the files of `csm migration plan --out` or stop it", name)
+				"give it the files of `csm migration plan %s` or stop it", name, flag)
 		case m.Done:
 		case r.hasNewPod(f, m):
 			m.Done, r.Progress = true, f.now.UnixMilli()
 			r.requestHealth(f)
 		case phase == agentv1.StepPhase_STEP_PHASE_DONE:
 			r.timeRestart(f, m)
-			if f.restartsRacks && !n.Migration.Hook {
+			if !n.Migration.Hook {
 				r.Last = m.node
 			}
 			m.Done, m.Force, m.Until, r.Progress = true, false, 0, f.now.UnixMilli()
@@ -215,9 +219,7 @@ func (r *run) restartReasons(f facts) (out []Reason) {
 // beginPass begins the pass that takes the nodes to level.
 func (r *run) beginPass(f facts, level int) {
 	r.Level, r.Turning, r.Handshake, r.Progress = level, false, false, f.now.UnixMilli()
-	if f.judgesEachRestart {
-		r.Excused = r.Allowed
-	}
+	r.Excused = r.Allowed
 	r.Watched, r.Listed, r.Allowed, r.RepairsRack = 0, 0, nil, ""
 
 	for _, m := range r.members {

@@ -19,15 +19,14 @@ const repairValidFor = 10 * time.Minute
 // Module returns the table and the commands of this package.
 func Module() state.Module {
 	return state.Module{
-		Name: "protection",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "secured clusters that keep their protections (csm protection)"},
-			{Number: schemaAcceptedPorts, Opens: "accepted ports (csm protection accept)"}},
+		Name:       "protection",
+		Migrations: []state.Migration{{Number: 9870, SQL: schema}, {Number: 9980}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, applyKeep)
-			state.HandleSince(r, Schema, applyLower)
-			state.HandleSince(r, Schema, applyRepair)
-			state.HandleSince(r, Schema, applyProve)
-			state.HandleSince(r, schemaAcceptedPorts, applyAccept)
+			state.Handle(r, applyKeep)
+			state.Handle(r, applyLower)
+			state.Handle(r, applyRepair)
+			state.Handle(r, applyProve)
+			state.Handle(r, applyAccept)
 		},
 		TenantData: []state.TenantData{{Tables: "protections.cluster", Readable: "The protections that clusters must keep and the ports that they accept, with reasons"}},
 	}
@@ -41,7 +40,7 @@ func readExisting(a *state.Apply, cluster string) (Cluster, error) {
 }
 
 func (c Cluster) checkNames(names []string) error {
-	if later := without(names, c.InForce(names)); len(later) > 0 {
+	if later := without(names, c.Available(names)); len(later) > 0 {
 		return state.NotUpgraded("the controllers cannot keep %s yet", later[0])
 	}
 	return CheckNames(names)
@@ -75,7 +74,7 @@ func (c Cluster) keepable(asked []string) ([]string, error) {
 			return nil, fault.New(fault.Refused, "settings-unknown", "the settings that %s runs with are unknown", n.id()).
 				Do("start its agent and Cassandra; if cassandra.yaml is newer than the process, restart Cassandra")
 		case i == 0:
-			present = c.InForce(running.WithoutAddedOptions().Protections()) // as in strongest
+			present = c.Available(running.WithoutAddedOptions().Protections()) // as in strongest
 		default:
 			present = without(present, without(present, running.Protections()))
 		}

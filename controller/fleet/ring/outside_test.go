@@ -1,17 +1,15 @@
 package ring
 
 import (
-	"context"
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 func TestGatesStopWaitingOnlyForANodeThatIsSurelyOutside(t *testing.T) {
 	lackedBy := func(count int) []Witness { return slices.Repeat([]Witness{{Lacks: true}}, count) }
-	o := outsiders{inForce: true, revoked: map[string]bool{"removed": true}}
+	o := outsiders{revoked: map[string]bool{"removed": true}}
 
 	for _, c := range []struct {
 		name   string
@@ -27,7 +25,6 @@ func TestGatesStopWaitingOnlyForANodeThatIsSurelyOutside(t *testing.T) {
 	} {
 		expect(t, c.name, o.isOutside(c.member), c.want)
 	}
-	expect(t, "with controllers of the first release", outsiders{}.isOutside(MemberHealth{Node: "n"}), false)
 }
 
 func TestACoordinatorListsTheRingWithoutItself(t *testing.T) {
@@ -107,12 +104,7 @@ func TestARingIsCalmOnlyIfNothingCanHoldANode(t *testing.T) {
 	}
 }
 
-func TestOnlyALargeRingWithUpgradedControllersMovesWider(t *testing.T) {
-	width := func(schema, size int) int {
-		return read(enrolledAt(t, schema, ""), func(ctx context.Context, q state.Querier, _ string) (int, error) { return WidthOf(ctx, q, size) })
-	}
-
-	expect(t, "a small ring", width(SchemaWideRings, 30), RackWidth)
-	expect(t, "a large ring", width(SchemaWideRings, 1024), 32)
-	expect(t, "with older controllers", width(SchemaWideRings-1, 1024), RackWidth)
+func TestOnlyALargeRingMovesWider(t *testing.T) {
+	expect(t, "a small ring", WidthOf(30), RackWidth)
+	expect(t, "a large ring", WidthOf(1024), 32)
 }

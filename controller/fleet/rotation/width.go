@@ -8,29 +8,24 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// From schemaRackWide on, several nodes of a rack may move at once if they share no replicas. It changes no table.
-const schemaRackWide = 571
-
 // paceNote returns the plan's note on how many nodes get a leaf at once.
-func (s *viewLoader) paceNote() (string, error) {
+func (s *viewLoader) paceNote() string {
 	if why := s.picture.WhyOneByOne(move.Placed(s.standings)); why != "" {
-		return "new certificates go to one node after the other: " + why, nil
+		return "new certificates go to one node after the other: " + why
 	}
 
-	width, err := ring.WidthOf(s.ctx, s.q, len(s.standings))
 	return fmt.Sprintf("new certificates go to at most %d nodes of one rack at once, never to more than have been proved: "+
-		"a rack costs no more queries than one node", width), err
+		"a rack costs no more queries than one node", ring.WidthOf(len(s.standings)))
 }
 
 // setWidth sets the width of the waves. Nodes of a rack move together if that affects at most one replica of each range,
 // and the waves start with one node. A rollback stays at one node, because other replicas may be down.
 func (w *Wave) setWidth(a *state.Apply, nodes []move.Standing) error {
-	if w.Width > 0 || w.Undo || !a.InForce(schemaRackWide) {
+	if w.Width > 0 || w.Undo {
 		return nil
 	}
-	width, err := ring.WidthOf(a.Context(), a.Querier(), len(nodes))
-	if w.Width = width; err != nil || w.Kind == waveTrust {
-		return err
+	if w.Width = ring.WidthOf(len(nodes)); w.Kind == waveTrust {
+		return nil
 	}
 	p, err := ring.PictureOf(a.Context(), a.Querier(), w.Cluster, a.Now)
 	if err != nil {

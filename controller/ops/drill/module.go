@@ -13,9 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Runs is the migration that adds drills.
-const Runs = 770
-
 const schema = `
 CREATE TABLE drill_runs (
 	id TEXT PRIMARY KEY,
@@ -55,13 +52,12 @@ func Module(gates ...Gate) state.Module {
 			state.Redate("drill_runs", "created_ms"),
 			state.Redate("drill_schedules", "since_ms"),
 		},
-		Migrations: []state.Migration{{Number: Runs, SQL: schema, Opens: "drills that lose a leader or a region (`csm system drill`)"},
-			{Number: Schedules, SQL: scheduleSchema, Opens: "drills on a schedule (`csm system drill schedule`)"}},
+		Migrations: []state.Migration{{Number: 770, SQL: schema}, {Number: 771, SQL: scheduleSchema}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Runs, Gates(gates).start)
-			state.HandleSince(r, Runs, finish)
-			state.HandleSince(r, Runs, mark)
-			state.HandleSince(r, Schedules, applySchedule)
+			state.Handle(r, Gates(gates).start)
+			state.Handle(r, finish)
+			state.Handle(r, mark)
+			state.Handle(r, applySchedule)
 		},
 		SystemTables: "drill_runs drill_marks drill_schedules",
 	}
@@ -75,7 +71,7 @@ func (g Gates) ask(ctx context.Context, q state.Querier, now time.Time) error {
 	}
 	if r != nil && now.Before(r.CreateTime.Add(r.Scenario.ends())) {
 		return fault.New(fault.Refused, "drill-runs", "the drill %s runs since %s", r.ID, r.CreateTime.Format(time.RFC3339)).
-			Do("wait until it has ended, or abort it: `csm drill abort`")
+			Do("wait until it has ended, or abort it: `csm system drill abort`")
 	}
 	for _, gate := range g {
 		if err := gate(ctx, q, now); err != nil {
@@ -159,7 +155,7 @@ func finish(a *state.Apply, c *clusterv1.FinishDrill) (*clusterv1.Empty, error) 
 }
 
 func ended(r Run) error {
-	return fault.New(fault.Conflict, "drill-ended", "the drill %s has ended: %s", r.ID, r.State).Do("see `csm drill report %s`", r.ID)
+	return fault.New(fault.Conflict, "drill-ended", "the drill %s has ended: %s", r.ID, r.State).Do("see `csm system drill report %s`", r.ID)
 }
 
 func end(a *state.Apply, r Run, as string, report []byte) error {

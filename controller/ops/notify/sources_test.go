@@ -25,11 +25,11 @@ func TestAChannelThatIsFarBehindReadsOnInTheArchive(t *testing.T) {
 		for i := range batch {
 			batch[i] = events.Type{Name: "thing.change"}.On("system/thing")
 		}
-		f.must(state.AppendEvents(l.Store, l)(ctx, rand.Text(), batch))
+		f.must(state.AppendEvents(l)(ctx, rand.Text(), batch))
 	}
 	want := l.Events(t)
-	f.must(audit.Sealer{Store: l.Store, Log: l, Clock: l.Clock, Origin: "test"}.Seal(ctx))
-	witness := audit.Witness{Audit: log.Log, Log: l, Events: l.Recorder(), Controller: "csm1", Dir: t.TempDir()}
+	f.must(audit.Sealer{Store: l.Store, Log: l, Origin: "test"}.Seal(ctx))
+	witness := audit.Witness{Audit: log.Log, Log: l, Events: l.Recorder(), Keyring: store.Keyring, Controller: "csm1", Dir: t.TempDir()}
 	f.must(witness.Cosign(ctx))
 	l.Clock.Advance(gather)
 	store.Move(l.Clock.Now())

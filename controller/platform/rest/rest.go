@@ -39,7 +39,6 @@ type Quorum interface {
 
 // State is what watches and idempotent retries need. *state.Store implements it.
 type State interface {
-	InForce(number int) bool
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
 	Watch(names ...string) *state.Watch
@@ -192,7 +191,7 @@ func build(d Deps, features []Routes) (http.Handler, huma.API) {
 	s.renewing = s.verifierOfRenewals()
 	r := chi.NewRouter()
 	r.Use(openExchange, acceptFullNames)
-	r.Use(s.begin, s.recoverPanic, s.bound, s.enter)
+	r.Use(s.begin, s.recoverPanic, refuseOldCSM, s.bound, s.enter)
 	r.NotFound(s.notFound)
 	r.MethodNotAllowed(s.methodNotAllowed)
 	s.api = humachi.New(r, apiConfig())

@@ -60,9 +60,9 @@ type Registry struct {
 	// rules says how each kind of command is audited, and tracked which tables give values before and after.
 	rules       map[string]*auditRule
 	tracked     map[string]TrackedTable
-	completions []completionSince
-	// grouped is the migration since which a kind of command may be part of a group.
-	grouped map[string]int
+	completions []Completion
+	// grouped holds the kinds of command that may be part of a group.
+	grouped map[string]bool
 
 	creationChecks []CreationCheck
 	// modules are in the order in which they delete a tenant's data.
@@ -94,7 +94,7 @@ func Handle[C proto.Message, R proto.Message](r *Registry, fn func(a *Apply, com
 	}
 }
 
-// HandleSince is like Handle for a command added after the first release. Such a command would stop an older
+// HandleSince is like Handle for a command that the previous release lacks. Such a command would stop an older
 // controller, so the leader refuses it until the given migration or alteration is in force. By then every member
 // supports it.
 func HandleSince[C proto.Message, R proto.Message](r *Registry, number int, fn func(a *Apply, command C) (R, error)) {

@@ -8,9 +8,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// ThoroughDeletion is the alteration since which the deletion of a tenant also removes its history and its imports.
-const ThoroughDeletion = 9400
-
 // TenantData describes tables that hold data of tenants: who can read it, and what becomes of it when its tenant is deleted.
 type TenantData struct {
 	// Readable describes what every controller and backup holds in readable form, even of a tenant that is bound to regions.
@@ -21,8 +18,6 @@ type TenantData struct {
 	//
 	// A table without a column is emptied by Module.DeleteTenant, unless it is Kept.
 	Tables string
-	// Since is the schema number from which the rows are deleted. Set it when you add the deletion to a released table.
-	Since int
 	// Kept says why the rows outlive their tenant.
 	Kept string
 }
@@ -64,9 +59,6 @@ func (a *Apply) DeleteTenant(tenant string) error {
 }
 
 func (d TenantData) deleteRows(a *Apply, tenant string) (err error) {
-	if d.Since != 0 && !a.InForce(d.Since) {
-		return nil
-	}
 	for entry := range strings.FieldsSeq(d.Tables) {
 		switch table, column, _ := strings.Cut(entry, "."); column {
 		case "":

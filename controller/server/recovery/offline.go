@@ -28,6 +28,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/offline"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
+	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
@@ -81,15 +82,22 @@ type OfflineResult struct {
 // notedLog stands in for the log during offline issuance. It keeps the one RecordCertificate for the entry and refuses
 // all other commands.
 type notedLog struct {
+	store *state.Store
 	now   func() time.Time
 	noted *clusterv1.RecordCertificate
 }
 
-func (l *notedLog) Propose(_ context.Context, p state.Proposal) (state.Result, error) {
+func (l *notedLog) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
 	c, ok := p.Command.(*clusterv1.RecordCertificate)
 	if !ok || l.noted != nil {
 		return state.Result{}, fault.New(fault.Refused, "offline", "nothing else is changed offline")
 	}
+	if err := l.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		return ledger.CheckKey(ctx, q, c.Tenant, c.KeySha256)
+	}); err != nil {
+		return state.Result{}, err
+	}
+
 	l.noted = proto.Clone(c).(*clusterv1.RecordCertificate)
 	sum := certificate.Fingerprint(c.Der)
 	return state.Result{Reply: &clusterv1.RecordedCertificate{Name: ledger.Name(c.Tenant, sum[:]), Issuer: c.Issuer,
@@ -167,6 +175,10 @@ func (o OfflineOptions) restore(ctx context.Context, to string, kek *keyring.KEK
 
 // sign opens the copy of the state in dir and issues the certificate.
 func (o OfflineOptions) sign(ctx context.Context, dir string, in datadir.Installation, kek *keyring.KEK, res *OfflineResult) (err error) {
+	if err := conversion.Raise(ctx, dir, server.Modules()); err != nil {
+		return err
+	}
+
 	clock := clockwork.NewRealClock()
 	var broken error
 	store, err := state.Open(ctx, state.Options{Dir: dir, ClusterID: in.SystemID, NodeID: in.NodeID, Modules: server.Modules(),
@@ -175,7 +187,7 @@ func (o OfflineOptions) sign(ctx context.Context, dir string, in datadir.Install
 		return err
 	}
 	defer func() { err = errors.Join(err, broken, store.Close()) }()
-	log := &notedLog{now: clock.Now}
+	log := &notedLog{store: store, now: clock.Now}
 	ring := keyring.New(store, log, kek, keyring.RecoveryRecipient)
 	if err := ring.Unseal(ctx); err != nil {
 		return err

@@ -12,16 +12,17 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/hashicorp/raft"
-	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditfile"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
@@ -39,7 +40,7 @@ func (b *bench) auditLog(ctx context.Context) error {
 	if b.short {
 		size = 10_000
 	}
-	m, err := openMachine(ctx, filepath.Join(b.work, "large"), true)
+	m, err := openMachine(ctx, filepath.Join(b.work, "large"))
 	if err != nil {
 		return err
 	}
@@ -64,8 +65,8 @@ type anyIssuer struct{}
 
 func (anyIssuer) CheckIssuer(*state.Apply, *clusterv1.RecordCertificate) error { return nil }
 
-// openMachine returns a state with audit events, or with the audit rows of the releases before them.
-func openMachine(ctx context.Context, dir string, withEvents bool) (*machine, error) {
+// openMachine returns a state with the ledger and the audit log.
+func openMachine(ctx context.Context, dir string) (*machine, error) {
 	store, err := state.Open(ctx, state.Options{Dir: dir, ClusterID: "bench", NodeID: "csm1",
 		Modules: []state.Module{members.Module(), ledger.Module(anyIssuer{}), audit.Module()}})
 	if err != nil {
@@ -74,7 +75,7 @@ func openMachine(ctx context.Context, dir string, withEvents bool) (*machine, er
 	m := &machine{Store: store, dir: dir}
 	pending, err := store.Pending(ctx)
 	for _, n := range pending {
-		if err == nil && (withEvents || n != state.AuditEvents && n != audit.Tree) {
+		if err == nil {
 			_, err = m.Propose(ctx, state.Proposal{Command: &clusterv1.ChangeSchema{Number: uint32(n)}, Actor: "system"})
 		}
 	}
@@ -103,7 +104,7 @@ func (m *machine) Propose(_ context.Context, p state.Proposal) (state.Result, er
 }
 
 func (m *machine) seal(ctx context.Context) error {
-	return audit.Sealer{Store: m.Store, Log: m, Clock: clockwork.NewRealClock(), Origin: audit.Origin("bench")}.Seal(ctx)
+	return audit.Sealer{Store: m.Store, Log: m, Origin: audit.Origin("bench")}.Seal(ctx)
 }
 
 // issue records and seals n certificates, and returns the processor time of that.
@@ -136,63 +137,36 @@ func (m *machine) issue(ctx context.Context, n int) (time.Duration, error) {
 	return after.CPU - before.CPU, errors.Join(err, usageErr)
 }
 
-// auditCost compares the state machine with and without audit events, turn by turn. A running controller cannot turn them
-// off, so the difference is set against the processor time of a certificate on three real voters.
+// auditCost measures the state machine's processor time for a certificate and its audit event.
 func (b *bench) auditCost(ctx context.Context) error {
-	const voters = 3
 	turns, each := 20, 3000
 	if b.short {
 		turns, each = 2, 500
 	}
-	var machines [2]*machine
-	var cpu [2]time.Duration
-	for i := range machines {
-		m, err := openMachine(ctx, filepath.Join(b.work, fmt.Sprint("cost", i)), i == 1)
-		if err != nil {
-			return err
-		}
-		defer m.Close()
-		machines[i] = m
-	}
-	for turn := range 2 * turns {
-		took, err := machines[turn%2].issue(ctx, each)
-		if err != nil {
-			return err
-		}
-		cpu[turn%2] += took / time.Duration(turns*each)
-	}
-	whole, err := b.certificateCPU(ctx, voters)
+	m, err := openMachine(ctx, filepath.Join(b.work, "cost"))
 	if err != nil {
 		return err
 	}
-	loss := 100 * voters * float64(cpu[1]-cpu[0]) / float64(whole)
-	b.add(figure{Name: "state machine's CPU for a certificate, with audit events and tree", Value: ms(cpu[1]), Unit: "ms",
-		Peer: "with the audit rows of earlier releases", PeerValue: num(ms(cpu[0])), Load: "batches of 8 commands, in process"})
-	b.add(figure{Name: "issuing lost to audit events", Value: loss, Unit: "%", Goal: "< 5", Holds: yes(loss < 5),
-		Load: fmt.Sprintf("that difference on %d voters, of the %.2f ms of CPU for a P-384 certificate with %d clients",
-			voters, ms(whole), most)})
-	return nil
-}
+	defer m.Close()
 
-func (b *bench) certificateCPU(ctx context.Context, voters int) (time.Duration, error) {
-	p, release, err := b.plane(ctx, "voters", voters)
-	if err != nil {
-		return 0, err
+	var cpu time.Duration
+	for range turns {
+		took, err := m.issue(ctx, each)
+		if err != nil {
+			return err
+		}
+		cpu += took / time.Duration(turns*each)
 	}
-	defer release()
-	csrs, err := requests()
-	if err := errors.Join(err, b.authority(ctx, p)); err != nil {
-		return 0, err
-	}
-	r, err := turn{call: issue(p, csrs), usage: spent(p)}.drive(ctx, most, b.phase())
-	return r.cpu, err
+	b.add(figure{Name: "state machine's CPU for a certificate, with audit events and tree", Value: ms(cpu), Unit: "ms",
+		Load: "batches of 8 commands, in process"})
+	return nil
 }
 
 const auditActors = 1000
 
 // recordMany appends events of issued certificates. The actors take turns, so each one's events are spread over the log.
 func (m *machine) recordMany(ctx context.Context, n int) error {
-	add := state.AppendEvents(m.Store, m)
+	add := state.AppendEvents(m)
 	for i := 0; i < n; {
 		batch := make([]events.Event, 100)
 		for j := range batch {
@@ -232,9 +206,22 @@ func (b *bench) auditSearch(ctx context.Context, m *machine, size int) error {
 	return err
 }
 
+// noKeyring leaves the witness's key unsealed. The bench times the export, and its machine has no keys.
+type noKeyring struct{}
+
+func (noKeyring) Unsealed() bool { return true }
+
+func (noKeyring) Seal(_ context.Context, _ string, plaintext keyring.Secret) ([]byte, error) {
+	return slices.Clone(plaintext.Reveal()), nil
+}
+
+func (noKeyring) Open(_ context.Context, _ string, blob []byte) (keyring.Secret, error) {
+	return keyring.NewSecret(blob), nil
+}
+
 func (m *machine) export(ctx context.Context, path string) (size uint64, err error) {
 	log := audit.Log{Store: m.Store}
-	if err := (audit.Witness{Audit: log, Log: m, Controller: "csm1", Dir: m.dir + "-witness"}).Cosign(ctx); err != nil {
+	if err := (audit.Witness{Audit: log, Log: m, Keyring: noKeyring{}, Controller: "csm1", Dir: m.dir + "-witness"}).Cosign(ctx); err != nil {
 		return 0, err
 	}
 	f, err := os.Create(path)

@@ -91,7 +91,7 @@ func TestOneHSMServesAllControllers(t *testing.T) {
 	w.wipe(w.Controllers...)
 	w.signsOffline(b)
 	again := w.Controllers[1]
-	if out, err := again.Command(t.Context(), "snapshot", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
+	if out, err := again.Command(t.Context(), "backup", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	w.must(again.Start())

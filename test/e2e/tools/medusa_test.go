@@ -49,7 +49,7 @@ func TestTheAgentKeepsMedusaWorking(t *testing.T) {
 	s.eventually("the agent replaces the files", `test "$(cat `+s.medusaFile("username")+`)" != `+first)
 	s.backsUp("renewed")
 
-	s.must(s.Control(t.Context(), "back"))
+	s.must(s.Control(t.Context(), "rollback"))
 	_, err = s.Until(t.Context(), func(m plainring.Status) bool { return m.State != "running" })
 	s.must(err)
 	s.eventually("medusa.ini is as before", "cmp medusa.ini medusa.ini.before-csm")
@@ -68,7 +68,7 @@ func TestTheAgentServesALaterMedusaThroughARotation(t *testing.T) {
 	s.run("mkdir etc; unzip -q shop-jobs.zip -d etc/jobs; mv later.ini medusa.ini")
 	s.launcher = "sh etc/jobs/run.sh"
 
-	s.eventually("the doctor names the missing role", `csm doctor 2>&1 | tr -s ' \n' ' ' | grep 'role "medusa" does not exist'`)
+	s.eventually("the doctor names the missing role", `csm doctor -o wide 2>&1 | tr -s ' \n' ' ' | grep 'role "medusa" does not exist'`)
 	s.run("csm cluster secure shop --yes; test ! -e shop-medusa.zip")
 	s.eventually("the agent edits medusa.ini", "grep certfile medusa.ini")
 	s.backsUp("later")

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-var recordUpTo = flag.Int("record", 0, "record walks for later releases, with the schema up to this number")
+var isRecording = flag.Bool("record", false, "record walks for the next release")
 
 const storedRuns = `SELECT name || ' ' || run FROM ring_migrations WHERE started = (SELECT max(started) FROM ring_migrations)
 	UNION ALL SELECT node || ' ' || member FROM migration_members WHERE migration = (SELECT name FROM ring_migrations ORDER BY started DESC)`
@@ -19,8 +19,8 @@ const storedRuns = `SELECT name || ' ' || run FROM ring_migrations WHERE started
 // release must repeat their decisions as well.
 func recordWalks(t *testing.T) {
 	logged := slices.DeleteFunc(slices.Clone(mishaps), func(m mishap) bool { return m.name == "restore" })
-	csm := startController(t, *recordUpTo)
-	csm.Log.Record(t, fmt.Sprint("../../../controller/fleet/migration/testdata/schema-", *recordUpTo, ".log.gz"), storedRuns)
+	csm := startController(t, run{})
+	csm.Log.Record(t, "../../../controller/fleet/migration/testdata/released.log.gz", storedRuns)
 
 	for seed := range *walks {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
@@ -28,7 +28,7 @@ func recordWalks(t *testing.T) {
 			w := newWorld(t, csm, r)
 			defer w.abort()
 
-			w.walk(rand.New(rand.NewPCG(uint64(seed), uint64(*recordUpTo))), logged)
+			w.walk(rand.New(rand.NewPCG(uint64(seed), 1)), logged)
 		})
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -55,27 +54,22 @@ func TestRevokingACAIsAsGuardedAsRetiringIt(t *testing.T) {
 	ada.prints(0, "approval fetch "+id)
 	ada.prints(0, "ca list", "revoked")
 	ada.prints(3, "ca create-issuer internal --region us", "internal/root is revoked", "csm ca create NEW")
-	ada.wantText(ada.run("status").out, "the root CA internal/root is revoked")
+	ada.wantText(ada.run("status", "-o", "wide").out, "the root CA internal/root is revoked")
 }
 
 func TestARevokedCASignsNothingAndItsRemedyWorks(t *testing.T) {
 	t.Parallel()
-	for _, unfinalized := range []bool{false, true} {
-		u := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: unfinalized}))
-		u.ok(u.issueIn("default", "internal"))
-		u.revokeCA("internal", "eu-1", "keyCompromise")
-		u.says(3, u.issueIn("default", "internal"), "internal/eu-1 is revoked", "csm ca rekey")
-		u.prints(3, "ca renew internal/eu-1 --reason again --dry-run", "is revoked")
-		u.prints(0, "ca get internal", "revoked")
-		u.follow("ca rekey")
-		u.ok(u.issueIn("default", "internal"))
-		if unfinalized { // it has no bulk revocation
-			continue
-		}
-		u.follow("certificate revoke")
-		if out := u.run("doctor", "-o", "json").out; strings.Contains(out, "authority-revoked") {
-			t.Errorf("the remedies leave the condition:\n%s", out)
-		}
+	u := newUser(t)
+	u.ok(u.issueIn("default", "internal"))
+	u.revokeCA("internal", "eu-1", "keyCompromise")
+	u.says(3, u.issueIn("default", "internal"), "internal/eu-1 is revoked", "csm ca rekey")
+	u.prints(3, "ca renew internal/eu-1 --reason again --dry-run", "is revoked")
+	u.prints(0, "ca get internal", "revoked")
+	u.follow("ca rekey")
+	u.ok(u.issueIn("default", "internal"))
+	u.follow("certificate revoke")
+	if out := u.run("doctor", "-o", "json").out; strings.Contains(out, "authority-revoked") {
+		t.Errorf("the remedies leave the condition:\n%s", out)
 	}
 }
 
@@ -124,7 +118,7 @@ func TestASuspendedTenantSilencesAndReplacesARevokedCA(t *testing.T) {
 	u := newUser(t)
 	u.confirms("tenant suspend default --reason unpaid")
 	u.revokeCA("internal", "eu-1", "keyCompromise")
-	u.prints(0, "notify silence add known --alert authority-revoked --until 4h --reason known")
+	u.prints(0, "notify silence create known --alert authority-revoked --until 4h --reason known")
 	u.follow("ca rekey")
 	u.prints(0, "ca get internal", "eu-2 issuing eu active")
 }

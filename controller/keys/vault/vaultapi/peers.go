@@ -5,13 +5,10 @@ import (
 	"slices"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // service serves requests from other controllers.
@@ -91,12 +88,4 @@ func askAll[T any](ctx context.Context, d Deps, ask func(ctx context.Context, co
 	}
 	wg.Wait()
 	return out, nil
-}
-
-// peerError converts the error of a call to another controller to a fault.
-func peerError(controller string, err error) error {
-	if status.Code(err) == codes.Unimplemented {
-		return fault.New(fault.Unavailable, "older-controller", "%s runs an older release", controller).Do("upgrade it, then try again")
-	}
-	return fault.FromGRPC(err)
 }

@@ -102,7 +102,7 @@ func TestTheBuilderSavesFiltersAndGroups(t *testing.T) {
 	u := newAdmin(t)
 	u.csm(0, "report preview --columns subject,management --filter daysLeft>30", "internal", "managed")
 	u.csm(0, "report preview --filter notAfter<1d", "none")
-	u.csm(0, "report save keys --group-by state --chart bar --filter management=managed")
+	u.csm(0, "report set keys --group-by state --chart bar --filter management=managed")
 	path := filepath.Join(t.TempDir(), "keys.csv")
 	u.csm(0, "report run keys --out "+path, path)
 	if got := string(must(os.ReadFile(path))); got != "\ufeffstate,count\nvalid,2\n" {
@@ -110,18 +110,18 @@ func TestTheBuilderSavesFiltersAndGroups(t *testing.T) {
 	}
 	u.csm(0, "report run keys --format html --out -", "<svg", "Filter: management=managed")
 	for command, text := range map[string]string{
-		"save x --source certs":            "certificates, findings",
-		"save x --filter state=expierd":    "valid, expiring",
-		"save x --filter daysLeft>=3":      "needs a number",
-		"save x --filter subject<a":        "cannot be compared",
-		"save x --filter expired":          "not a condition",
-		"save x --columns subject,expires": "notAfter",
-		"save x --chart bar":               "group by",
-		"save x --group-by key --sum key":  "not a number",
-		"save expiry":                      "built-in",
-		"run cbom --format pdf":            "json",
-		"run keys --days 3":                "no option days",
-		"run service-levels --month 11":    "not a month",
+		"set x --source certs":            "certificates, findings",
+		"set x --filter state=expierd":    "valid, expiring",
+		"set x --filter daysLeft>=3":      "needs a number",
+		"set x --filter subject<a":        "cannot be compared",
+		"set x --filter expired":          "not a condition",
+		"set x --columns subject,expires": "notAfter",
+		"set x --chart bar":               "group by",
+		"set x --group-by key --sum key":  "not a number",
+		"set expiry":                      "built-in",
+		"run cbom --format pdf":           "json",
+		"run keys --days 3":               "no option days",
+		"run service-levels --month 11":   "not a month",
 	} {
 		u.csm(2, "report "+command, text)
 	}

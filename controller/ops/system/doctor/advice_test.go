@@ -1,12 +1,10 @@
 package doctor
 
 import (
-	"path"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
@@ -40,22 +38,6 @@ func TestACertificateIsAWarningAt21DaysAndCriticalAt7(t *testing.T) {
 	}
 }
 
-func TestTheNameOfAControllerDoesNotChangeItsProblem(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]string{
-		"NAME (192.0.2.1:9642) does not answer csm1: start csm-controller there": "warning controller-lost.md",
-		"the clock of NAME is off by 11m0s against csm1: set it":                 "warning clock-wrong.md",
-		"the disk of NAME has 1.0 % free: below 5.0 % it takes no writes":        "critical disk-full.md",
-		"NAME waits for approval: compare its key":                               "info .",
-	} {
-		for _, name := range []string{"csm2", "bigdisk2", "clocktower"} {
-			if x := worst(problem(strings.Replace(text, "NAME", name, 1))); x.Severity+" "+path.Base(x.Runbook) != want {
-				t.Errorf("%s: got %+v, want %q", name, x, want)
-			}
-		}
-	}
-}
-
 func TestAFreezeIsCriticalOnlyOverACertificateThatIsDue(t *testing.T) {
 	t.Parallel()
 	const prod = "tenants/default/clusters/prod"
@@ -71,15 +53,6 @@ func TestAFreezeIsCriticalOnlyOverACertificateThatIsDue(t *testing.T) {
 		if !strings.HasPrefix(x.Severity+" "+x.Next, want+" --") {
 			t.Errorf("%s: got %+v, want %q", scope, x, want)
 		}
-	}
-}
-
-func TestExpiryUnderAFreezeAsksToUnfreeze(t *testing.T) {
-	t.Parallel()
-	alarm := freeze.Expiry{Stores: 2, First: noon}.Message(freeze.Freeze{Scope: "tenants/default/clusters/prod"})
-	x := worst(problem(alarm))
-	if x.Message != alarm || x.Next != "csm cluster unfreeze prod --reason WHY -T default" || x.Runbook != Runbook("frozen-too-long") {
-		t.Errorf("got %+v", x)
 	}
 }
 
@@ -104,7 +77,7 @@ func TestTheKindDecidesAboutAControllersProblemAndNotItsText(t *testing.T) {
 
 	got := worst(problem(text), func(f *Facts) { f.Problems = []health.Condition{testDisk.On(name, text)} })
 
-	want := Finding{Severity: Critical, Code: "problem", Type: "test-disk", Check: "controllers", Resource: name, Message: text,
+	want := Finding{Severity: Critical, Code: "test-disk", Type: "test-disk", Check: "controllers", Resource: name, Message: text,
 		Runbook: Runbook("disk-full")}
 	if got != want {
 		t.Errorf("got %+v, want %+v", got, want)

@@ -14,9 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Offers is the schema number from which controllers can generate keys for users.
-const Offers = 760
-
 // Offered is a resource that changes whenever a key is offered.
 const Offered = "system/offeredKeys"
 
@@ -45,12 +42,12 @@ CREATE INDEX offered_keys_present ON offered_keys (tenant, expire_time) WHERE se
 func Module() state.Module {
 	return state.Module{Name: "handout",
 		Redate:     []string{state.Redate("offered_keys", "create_time", "expire_time")},
-		Migrations: []state.Migration{{Number: Offers, SQL: schema, Opens: "private keys that a controller makes and hands out once"}},
+		Migrations: []state.Migration{{Number: 760, SQL: schema}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Offers, offerKey)
-			state.HandleSince(r, Offers, takeKey)
-			state.HandleSince(r, Offers, discardKey)
-			state.HandleSince(r, Offers, expireKeys)
+			state.Handle(r, offerKey)
+			state.Handle(r, takeKey)
+			state.Handle(r, discardKey)
+			state.Handle(r, expireKeys)
 		},
 		TenantData: []state.TenantData{{Tables: "offered_keys", Readable: "Who requested a private key, and its hash",
 			Protected: "Private keys that wait for download", Kept: "they expire"}},

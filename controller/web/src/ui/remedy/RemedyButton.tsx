@@ -1,6 +1,7 @@
 import { Button } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
 import { ArrowRight } from 'lucide-react'
+import { api } from '@/api'
 import { useScreenName } from '@/app/location'
 import { can } from '@/session/permissions'
 import { useUser } from '@/session/session'
@@ -28,7 +29,8 @@ export function RemedyButton({
   const { label, operation, name, screen } = remedy
   if (!can(user, operation, name) || (screen === here && operation.method === 'GET')) return null
   async function follow() {
-    if (screen !== here) await navigate({ to: `/${screen}` })
+    const search = operation === api.listInventory ? { scope: 'inventory' } : undefined
+    if (screen !== here) await navigate({ to: `/${screen}`, search })
     if (operation.method !== 'GET') requestDialog(operation, name)
     // If an earlier step comes first, no dialog opens. The guide at the top names that step.
     scrollTo(0, 0)
