@@ -141,7 +141,10 @@ func (n *Node) stepToFloor(ctx context.Context, waited time.Duration) error {
 	}
 
 	tail := 0
-	for range n.tail(n.raft.LastIndex()) {
+	for _, err := range n.tail(n.raft.LastIndex()) {
+		if err != nil {
+			return err
+		}
 		if tail++; tail > conversion.MaxTail {
 			break
 		}

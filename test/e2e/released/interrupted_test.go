@@ -4,6 +4,7 @@ package released_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -155,7 +156,7 @@ func (e *deployment) finishesRotation() {
 
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
 		if journals, err := e.Journals(); err != nil || len(journals) > 0 {
-			return fmt.Errorf("got the open journals %v (%v), want none", journals, err)
+			return errors.Join(err, fmt.Errorf("got the open journals %v, want none", journals))
 		}
 		return nil
 	}))
