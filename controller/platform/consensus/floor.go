@@ -242,6 +242,13 @@ func (n *Node) writeState(ctx context.Context, w io.Writer, last, term uint64) e
 		return fault.New(fault.Refused, "conversion-failed", "the state cannot be converted, and nothing was changed: %s", fault.From(err).Message).
 			Do("check the disk of %s; otherwise upgrade to 1.2.0 and finalize first", n.cfg.DataDir)
 	}
+	// A voter whose own conversion reached no majority may have applied these commands under the rules that acknowledged them.
+	isBeyond := func(m Member) bool { return n.contacts.get(m.ID).answer.GetApplied() > last }
+	if further, ok := n.dir.find(isBeyond); ok && len(refused) > 0 {
+		return fault.New(fault.Refused, "conversion-failed", "the conversion on %s was interrupted, and one here would refuse %d logged commands",
+			further.Name, len(refused)).
+			Do("run the earlier release once more on the other controllers, which applies the log; then start this release again")
+	}
 	for _, r := range refused {
 		n.cfg.Logger.Warn("the conversion refused a command of the log", "index", r.Index, "command", r.Kind, "actor", r.Actor, "error", r.Message)
 	}

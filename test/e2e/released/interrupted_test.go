@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
@@ -190,7 +191,26 @@ func unpackSlow(t *testing.T) *deployment {
 	t.Helper()
 	e := unpackInterruption(t, released.Unfinalized, today(t))
 	e.enlarge(e.furthest(), 8)
+	e.levelStates()
 	return e
+}
+
+// levelStates gives each controller the furthest state. If a kill ends the only such state, the conversion asks for the old program.
+func (e *deployment) levelStates() {
+	e.t.Helper()
+	furthest := e.furthest()
+	for _, c := range e.Controllers {
+		if c == furthest {
+			continue
+		}
+		dir := filepath.Join(c.Data(), "state")
+		e.must(os.RemoveAll(dir))
+		e.must(os.CopyFS(dir, os.DirFS(filepath.Join(furthest.Data(), "state"))))
+		e.must(state.UseFile(e.t.Context(), dir, nil, func(f *state.OfflineFile) error {
+			_, err := f.ExecContext(e.t.Context(), "UPDATE local_meta SET node_id = ''")
+			return err
+		}))
+	}
 }
 
 // startUntil starts the controllers, and returns the first that reaches a moment.
