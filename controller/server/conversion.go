@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -21,7 +22,9 @@ import (
 func CheckConversion(ctx context.Context, cfg *settings.Config, problems *config.Problems) {
 	dir := startup.StateDir(cfg.DataDir)
 	isNeeded, err := conversion.IsNeeded(ctx, dir, Modules())
-	if err != nil && !fault.HasReason(err, "no-state") {
+	if fault.HasReason(err, "no-state") {
+		checkRebuild(cfg.DataDir, problems)
+	} else if err != nil {
 		problems.Add("data_dir", "holds a state of an unknown release: "+fault.From(err).Message,
 			"check the owner, the mode and the free space of "+dir+", and run this as the controller's user")
 	}
@@ -49,4 +52,16 @@ func CheckConversion(ctx context.Context, cfg *settings.Config, problems *config
 	}
 	problems.Add("data_dir", "holds the state of an earlier release. Its conversion cannot be undone, and\n  "+strings.Join(ends, "\n  "),
 		"make a backup, stop all controllers, install this release on each, start all, and then upgrade the agents. Cassandra keeps serving")
+}
+
+// checkRebuild reports a lost state that only an earlier release can rebuild from this folder.
+func checkRebuild(dataDir string, problems *config.Problems) {
+	if _, err := os.Stat(startup.LogDir(dataDir)); err != nil { // the controller has never run
+		return
+	}
+	if canRebuild, _ := startup.HasFloorSnapshot(dataDir); canRebuild { // an unreadable snapshot is as good as none
+		return
+	}
+	problems.Add("data_dir", "holds a log, but no state and no snapshot from which this release could rebuild it",
+		"start the release that wrote the log once; or start this one, and it takes the state of a leader that runs it too")
 }

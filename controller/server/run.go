@@ -118,10 +118,7 @@ func (b Base) run(ctx context.Context, recovery *supersession, ready func()) err
 	}
 	defer s.node.Close()
 
-	stopLists := b.serveSavedLists()
-	err = s.node.AwaitConversion(ctx)
-	stopLists()
-	if err != nil {
+	if err := b.awaitState(ctx, s.node); err != nil {
 		return err
 	}
 

@@ -84,7 +84,7 @@ func (g *Global) printCheck(path string, err error, warnings []config.Problem) e
 		return nil
 	}
 	if len(problems) == 1 {
-		return fault.New(fault.Invalid, "bad-config", "one problem in the configuration").Do("correct it and check again")
+		return fault.New(fault.Invalid, "bad-config", "one problem in the configuration").Do("do what it says, and check again")
 	}
-	return fault.New(fault.Invalid, "bad-config", "%d problems in the configuration", len(problems)).Do("correct them and check again")
+	return fault.New(fault.Invalid, "bad-config", "%d problems in the configuration", len(problems)).Do("do what they say, and check again")
 }

@@ -61,7 +61,11 @@ func offlineCommand() *cobra.Command {
 				return err
 			}
 		}
-		return signOffline(ctx, g, o, cfg, reason)
+		order, err := o.InDefaultTenant()
+		if err != nil {
+			return err
+		}
+		return signOffline(ctx, g, order, cfg, reason)
 	}
 	group := &cobra.Command{Use: "offline", Short: "Work while every controller is down; `csm certificate issue-offline` starts this"}
 	group.AddCommand(c)

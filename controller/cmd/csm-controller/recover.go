@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
 	"github.com/cassandra-security-manager/csm/controller/server/hostsetup"
 	"github.com/cassandra-security-manager/csm/controller/server/recovery"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
@@ -72,6 +73,9 @@ func recoverCommand() *cobra.Command {
 			}
 			g.Say("%s continues alone, era %d. Next: %s", res.Controller, res.Era, next)
 			pairs := recoverPairs(res.RecoverPlan, time.Now())
+			if res.Refused > 0 {
+				pairs.Add("refused", "%d commands at the end of the old log; see `csm audit search --action %s`", res.Refused, conversion.TailRefused.Name)
+			}
 			if res.RolledBack || len(res.EndedAccess.Groups) > 0 {
 				addEndedAccess(&pairs, res.EndedAccess)
 			}
@@ -95,6 +99,9 @@ func recoverPairs(p recovery.RecoverPlan, now time.Time) cli.Pairs {
 	out.Add("system", "%s", p.SystemID)
 	out.Add("goes on alone", "%s, with all entries up to %d", p.Controller, p.Last)
 	out.Add("newest entry", "%s (%s)", p.Newest.Format(time.RFC3339), cli.Ago(now, p.Newest))
+	if p.Converts {
+		out.Add("converts", "the state of an earlier release, which cannot be undone; `csm-controller config check` lists what that revokes")
+	}
 	if p.SupersededBy != "" && !p.Rehearsal {
 		out.Add("warning", "%s has already recovered the system. Unless it is lost too, this makes a second system that it cannot stop. "+
 			"To see what %s issued, add --rehearsal", p.SupersededBy, p.Controller)

@@ -191,6 +191,9 @@ func snapshotRestore() *cobra.Command {
 			p.Add("pin of the system CA", "%s", res.Pin)
 			p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
 			p.Add("state", "of %s, entry %d; what came later is lost", createdText(res.Created), res.Index)
+			if res.Converted {
+				p.Add("converted", "to this release's format; to run the earlier release, restore the backup with that release")
+			}
 			if len(res.Newer) > 0 {
 				p.Add("warning", "newer backups lie beside this one; the newest is %s", res.Newer[len(res.Newer)-1])
 			}

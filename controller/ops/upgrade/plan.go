@@ -122,6 +122,12 @@ const (
 	unversioned = "dev"
 )
 
+// Commands of the steps.
+const (
+	makeBackup        = "csm backup create --wait"
+	installController = "apt install ./csm-controller_*.deb   # or: dnf install ./csm-controller-*.rpm"
+)
+
 // Make computes the plan from f.
 func Make(f Facts) UpgradePlan {
 	f = withReleaseNames(f)
@@ -152,7 +158,7 @@ func Make(f Facts) UpgradePlan {
 	}
 	begun := p.State != Ready
 	saved := finalized || !f.Backup.IsZero() && !f.BackupLacksKeys && (begun || f.Now.Sub(f.Backup) < freshBackup)
-	p.Steps = append(p.Steps, UpgradeStep{Title: "Make a backup", State: state(saved), Commands: []string{"csm backup create --wait"}})
+	p.Steps = append(p.Steps, UpgradeStep{Title: "Make a backup", State: state(saved), Commands: []string{makeBackup}})
 	for _, c := range done {
 		s := replace(c, "")
 		s.State = state(c.Reachable && (c.Voter || c.Reader) && c.Lag <= caughtUp)
@@ -214,9 +220,8 @@ func replace(c Controller, from string) UpgradeStep {
 		back = " answers again"
 	}
 	return UpgradeStep{Title: title, State: Later, Controller: c.Name,
-		Commands: []string{"apt install ./csm-controller_*.deb   # or: dnf install ./csm-controller-*.rpm",
-			"systemctl restart csm-controller"},
-		Wait: "until `csm system plan-upgrade` says that this step is done: " + c.Name + back + " and has caught up"}
+		Commands: []string{installController, "systemctl restart csm-controller"},
+		Wait:     "until `csm system plan-upgrade` says that this step is done: " + c.Name + back + " and has caught up"}
 }
 
 // findings returns the problems that would make the next restart dangerous.

@@ -17,6 +17,21 @@ func Get[R any](s *Session, r op.Request[R]) (R, json.RawMessage, error) {
 	return getWithin(s.Cmd.Context(), s, r)
 }
 
+// GetWithAuthor is like Get, and also returns the name of the controller that has answered.
+func GetWithAuthor[R any](s *Session, r op.Request[R]) (result R, raw json.RawMessage, author string, err error) {
+	ctx, cancel := s.Global.Context(s.Cmd.Context())
+	defer cancel()
+
+	result, raw, err = sendBy(r, func(q call) (*answer, error) {
+		response, err := s.Client.do(ctx, q)
+		if err == nil {
+			author = response.controller()
+		}
+		return response, err
+	})
+	return result, raw, author, err
+}
+
 // GetForUpdate reads the current version of a resource, and its ETag. A command that writes back what it has read sends
 // that ETag with IfMatch, so that it does not undo a concurrent change.
 func GetForUpdate[R any](s *Session, r op.Request[R]) (result R, etag string, err error) {

@@ -2,20 +2,14 @@ package consensus
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"math"
-	"os"
-	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/stopped"
-	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -23,15 +17,8 @@ import (
 // Entries are applied only to a state at state.Floor that has an index. An empty state does not qualify, because a log
 // may begin below the floor. A controller without such a state keeps its log and votes, until a snapshot reaches it.
 
-const (
-	// floorEvery is how often a controller checks what the floor asks of it.
-	floorEvery = 250 * time.Millisecond
-	// conversionRetry is the pause after a conversion that failed.
-	conversionRetry = 30 * time.Second
-	// indexGap puts an installed snapshot beyond the uncommitted entries of every follower. Raft cannot continue after a
-	// snapshot that is older than the follower's last entry.
-	indexGap = 1 << 14
-)
+// floorEvery is how often a controller checks what the floor asks of it.
+const floorEvery = 250 * time.Millisecond
 
 func awaitsState(store *state.Store) bool { return store.IsBelowFloor() || store.Applied() == 0 }
 
@@ -57,6 +44,22 @@ func (g floorGuard) Snapshot() (raft.FSMSnapshot, error) {
 	return g.Store.Snapshot()
 }
 
+// forwardSnapshots keeps the state of a leader that stopped before a majority had its conversion. The next leader cannot match
+// that log, and sends its last snapshot from before. That would erase the only sign that its own tail has been applied elsewhere.
+type forwardSnapshots struct {
+	raft.SnapshotStore
+	store *state.Store
+}
+
+// Create implements raft.SnapshotStore.
+func (s forwardSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
+	configurationIndex uint64, transport raft.Transport) (raft.SnapshotSink, error) {
+	if applied := s.store.Applied(); index+indexGap <= applied {
+		return nil, fmt.Errorf("the snapshot at %d is older than the converted state at %d", index, applied)
+	}
+	return s.SnapshotStore.Create(version, index, term, configuration, configurationIndex, transport)
+}
+
 // plantFirst begins a new system with a snapshot of the empty state, unless its log has begun. It may be called again after a crash.
 func plantFirst(cfg Config, store *state.Store) error {
 	last, err := stopped.Tail(cfg.DataDir, math.MaxInt64, nil)
@@ -65,24 +68,38 @@ func plantFirst(cfg Config, store *state.Store) error {
 	}
 
 	store.Apply(&raft.Log{Index: 1, Term: 1, Type: raft.LogNoop})
+	return stopped.Plant(stopped.Seed{DataDir: cfg.DataDir, NodeID: cfg.NodeID, Advertise: cfg.Advertise, Index: 1, Term: 1,
+		Write: func(w io.Writer) error { return writeSnapshot(store, w) }})
+}
+
+func writeSnapshot(store *state.Store, w io.Writer) error {
 	pinned, err := store.Pin()
 	if err != nil {
 		return err
 	}
 	defer pinned.Release()
-	return stopped.Plant(stopped.Seed{DataDir: cfg.DataDir, NodeID: cfg.NodeID, Advertise: cfg.Advertise, Index: 1, Term: 1,
-		Write: func(w io.Writer) error {
-			_, err := pinned.Write(w)
-			return err
-		}})
+
+	_, err = pinned.Write(w)
+	return err
 }
 
-// AwaitConversion returns when the state is at the floor. Until then, only the members table may be read.
-func (n *Node) AwaitConversion(ctx context.Context) error {
+// MissingState explains why this controller has nothing to serve yet, or is nil. Until then, only the members table may be read.
+// A new member is not meant: it has no log, and must serve to complete its join.
+func (n *Node) MissingState() *fault.Error {
 	if n.store.IsBelowFloor() {
-		n.cfg.Logger.Warn("the state is from an earlier release; the leader converts it once a majority runs this one and no older one answers")
+		return fault.New(fault.Unavailable, "below-floor", "the state is from an earlier release, and is not converted yet").
+			Do("run this release on all controllers, and the leader converts it; its log says what it waits for. See docs/guides/upgrading.md")
 	}
-	for n.store.IsBelowFloor() {
+	if n.store.Applied() == 0 && n.raft.LastIndex() > 0 {
+		return fault.New(fault.Unavailable, "state-awaited", "this controller has a log but no state, and waits for the leader's").
+			Do("start the other controllers, and upgrade a leader that runs an earlier release. If none has a state, restore a backup")
+	}
+	return nil
+}
+
+// AwaitState returns when MissingState is nil.
+func (n *Node) AwaitState(ctx context.Context) error {
+	for n.MissingState() != nil {
 		if !pause(ctx, floorEvery) {
 			return ctx.Err()
 		}
@@ -98,219 +115,4 @@ func pause(ctx context.Context, d time.Duration) bool {
 	case <-ctx.Done():
 		return false
 	}
-}
-
-// leadToFloor comes before all other duties of a leader. It returns false if the leadership has ended.
-func (n *Node) leadToFloor(ctx context.Context) bool {
-	began, said := time.Now(), ""
-	for awaitsState(n.store) {
-		wait := floorEvery
-		if err := n.stepToFloor(ctx, time.Since(began)); err != nil && ctx.Err() == nil {
-			if fault.HasReason(err, "conversion-failed") {
-				wait = conversionRetry
-			}
-			if err.Error() != said {
-				said = err.Error()
-				n.cfg.Logger.Warn("the state is not converted yet", "error", err, "remedy", fault.From(err).Remedy)
-			}
-		}
-		if awaitsState(n.store) && !pause(ctx, wait) {
-			return false
-		}
-		if wait == conversionRetry && len(n.otherVoters()) > 0 { // another voter's disk may have room
-			_ = n.raft.LeadershipTransfer().Error() // otherwise this one tries again
-		}
-	}
-	return true
-}
-
-func (n *Node) stepToFloor(ctx context.Context, waited time.Duration) error {
-	n.pingAll(ctx)
-	var others []conversion.Voter
-	for _, s := range n.otherVoters() {
-		v := conversion.Voter{Name: string(s.ID), IsSilent: !n.contacts.fresh(string(s.ID))}
-		// A state beyond this log is the conversion of a leader that stopped before a majority had it. That voter cannot be
-		// elected any more, so the conversion starts again.
-		if answer := n.contacts.get(v.Name).answer; !v.IsSilent && answer.Applied <= n.raft.LastIndex() {
-			v.IsOlder, v.IsAtFloor, v.Applied = answer.Floor < state.Floor, !answer.AwaitsState, answer.Applied
-		}
-		others = append(others, v)
-	}
-	if n.store.Applied() == 0 && len(others) > 0 && len(n.dir.all()) == 0 { // without the members table it cannot ask them
-		return n.raft.LeadershipTransfer().Error()
-	}
-
-	tail := 0
-	for _, err := range n.tail(n.raft.LastIndex()) {
-		if err != nil {
-			return err
-		}
-		if tail++; tail > conversion.MaxTail {
-			break
-		}
-	}
-
-	switch action, id := conversion.Choose(conversion.Voter{Applied: n.store.Applied()}, others, tail, waited); action {
-	case conversion.HandOver:
-		return n.TransferLeadership(ctx, n.dir.name(id))
-	case conversion.AwaitVoter:
-		return fault.New(fault.Unavailable, "voter-awaited", "%s does not answer, and its state may be further", n.dir.name(id)).
-			Do("start it; otherwise the conversion begins without it after %v", conversion.Patience)
-	case conversion.GiveUp:
-		return fault.New(fault.Refused, "conversion-failed", "no controller that answers has a state near the end of the earlier release's log").
-			Do("start the others; or run that release once more, which applies the log; or restore a backup: csm-controller backup restore")
-	default:
-		return n.installState(ctx)
-	}
-}
-
-// tail yields the commands in the log that the state lacks, up to an index.
-func (n *Node) tail(last uint64) iter.Seq2[*raft.Log, error] {
-	return func(yield func(*raft.Log, error) bool) {
-		first, err := n.log.FirstIndex()
-		for i := max(n.store.Applied()+1, first); i <= last && err == nil; i++ {
-			entry := &raft.Log{}
-			if err = n.log.GetLog(i, entry); err == nil && entry.Type == raft.LogCommand && !yield(entry, nil) {
-				return
-			}
-		}
-		if err != nil {
-			yield(nil, fmt.Errorf("read the log: %w", err))
-		}
-	}
-}
-
-// installState makes the leader's state a snapshot that every follower must take, after a conversion if it needs one.
-// Until the snapshot is complete, no state has changed.
-func (n *Node) installState(ctx context.Context) (err error) {
-	// A command between the copy and the snapshot would be acknowledged and then lost.
-	if err := n.appending.Acquire(ctx, MaxInFlight); err != nil {
-		return err
-	}
-	defer n.appending.Release(MaxInFlight)
-	term := n.raft.CurrentTerm()
-	if err := n.raft.Barrier(DefaultTimeout).Error(); err != nil {
-		return fmt.Errorf("commit the log: %w", err)
-	}
-	last := n.raft.LastIndex()
-
-	dir, err := n.store.Scratch()
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	file, err := os.Create(filepath.Join(dir, "snapshot"))
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	if err := n.writeState(ctx, file, last, term); err != nil {
-		return err
-	}
-
-	size, err := file.Seek(0, io.SeekCurrent)
-	if err != nil {
-		return err
-	}
-	// In a later term, the log may hold commands that the copy lacks. A leader cannot lose and regain its place without one.
-	if n.raft.CurrentTerm() != term || ctx.Err() != nil {
-		return raft.ErrLeadershipLost
-	}
-	meta := &raft.SnapshotMeta{Version: raft.SnapshotVersionMax, Index: last + indexGap, Size: size}
-	return n.raft.Restore(meta, io.NewSectionReader(file, 0, size), DefaultTimeout)
-}
-
-// writeState writes the state with all entries up to last, as a snapshot.
-func (n *Node) writeState(ctx context.Context, w io.Writer, last, term uint64) error {
-	if !n.store.IsBelowFloor() {
-		pinned, err := n.store.Pin()
-		if err != nil {
-			return err
-		}
-		defer pinned.Release()
-		_, err = pinned.Write(w)
-		return err
-	}
-
-	began := time.Now()
-	n.cfg.Logger.Info("converting the state", "applied", n.store.Applied(), "last", last)
-	refused, err := conversion.Job{Store: n.store, Tail: n.tail(last), Index: last + indexGap + 1, Term: term}.Write(ctx, w)
-	if fault.HasReason(err, "conversion-failed") {
-		return err
-	}
-	if err != nil { // the remedy of a cause would be about the copy
-		return fault.New(fault.Refused, "conversion-failed", "the state cannot be converted, and nothing was changed: %s", fault.From(err).Message).
-			Do("check the disk of %s; otherwise upgrade to 1.2.0 and finalize first", n.cfg.DataDir)
-	}
-	// A voter whose own conversion reached no majority may have applied these commands under the rules that acknowledged them.
-	isBeyond := func(m Member) bool { return n.contacts.get(m.ID).answer.GetApplied() > last }
-	if further, ok := n.dir.find(isBeyond); ok && len(refused) > 0 {
-		return fault.New(fault.Refused, "conversion-failed", "the conversion on %s was interrupted, and one here would refuse %d logged commands",
-			further.Name, len(refused)).
-			Do("run the earlier release once more on the other controllers, which applies the log; then start this release again")
-	}
-	for _, r := range refused {
-		n.cfg.Logger.Warn("the conversion refused a command of the log", "index", r.Index, "command", r.Kind, "actor", r.Actor, "error", r.Message)
-	}
-	n.cfg.Logger.Info("converted the state", "took", time.Since(began).Round(time.Millisecond).String())
-	return nil
-}
-
-// helpStranded installs the leader's state if a follower awaits one, but can follow the log and so gets no snapshot.
-func (n *Node) helpStranded(ctx context.Context) {
-	first, err := n.log.FirstIndex()
-	isStranded := func(m Member) bool {
-		answer := n.contacts.get(m.ID).answer
-		return n.contacts.fresh(m.ID) && answer.AwaitsState && answer.LastLogIndex >= first && answer.LastLogTerm == n.raft.CurrentTerm()
-	}
-	if err != nil || !slices.ContainsFunc(n.dir.trusted(), isStranded) {
-		return
-	}
-
-	n.cfg.Logger.Info("a controller awaits a state; installing this one on all")
-	if err := n.installState(ctx); err != nil && ctx.Err() == nil {
-		n.cfg.Logger.Warn("failed to install the state; trying again", "error", err)
-	}
-}
-
-// cutHistory replaces a log or a snapshot that may begin below the floor, once. This controller can then rebuild its
-// state, and give one to a new member.
-func (n *Node) cutHistory() {
-	const longestWait = 10 * time.Second
-	for wait := floorEvery; pause(n.ctx, wait); wait = min(2*wait, longestWait) {
-		if awaitsState(n.store) {
-			if wait == longestWait && n.store.Applied() == 0 && n.raft.LastIndex() > 0 {
-				n.cfg.Logger.Warn("this controller has the log but no state yet; if the leader runs an earlier release, upgrade it")
-			}
-			continue
-		}
-
-		isCut, err := n.isHistoryCut()
-		if err == nil && !isCut {
-			err = n.DropHistory(n.ctx, n.store.Applied())
-		}
-		if err == nil {
-			return
-		}
-		n.cfg.Logger.Debug("failed to cut the log at the floor; trying again", "error", err)
-	}
-}
-
-func (n *Node) isHistoryCut() (bool, error) {
-	first, err := n.log.FirstIndex()
-	if err != nil || first == 1 {
-		return false, err
-	}
-	snapshots, err := n.snaps.List()
-	if err != nil || len(snapshots) == 0 {
-		return false, err
-	}
-
-	_, content, err := n.snaps.Open(snapshots[0].ID)
-	if err != nil {
-		return false, err
-	}
-	defer content.Close()
-	info, err := state.ReadSnapshotInfo(content)
-	return info.Floor >= state.Floor, err
 }

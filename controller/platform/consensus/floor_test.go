@@ -3,6 +3,10 @@ package consensus
 import (
 	"errors"
 	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -10,6 +14,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/startup"
 	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // higherFloor is a release in which the present states are below the floor.
@@ -146,5 +152,82 @@ func (b *box) plantConverted() {
 	_, err = job.Write(t.Context(), sink)
 	if err := errors.Join(err, sink.Close()); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// forget runs write while the controller follows, and then puts back its earlier state, as a power cut may.
+func (b *box) forget(write func()) {
+	t := b.w.t
+	t.Helper()
+	earlier := filepath.Join(t.TempDir(), "state")
+	if err := b.store.CopyTo(t.Context(), earlier); err != nil {
+		t.Fatal(err)
+	}
+
+	write()
+	b.kill()
+	if err := errors.Join(os.RemoveAll(startup.StateDir(b.dir)), os.Rename(earlier, startup.StateDir(b.dir))); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestARepeatedConversionThatWouldRefuseACommandChangesNothing(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	boxes := w.cluster("a", "b", "c")
+	a, b, c := boxes[0], boxes[1], boxes[2]
+	b.forget(func() {
+		c.forget(func() {
+			a.mustWrite("one")
+			refused := state.Proposal{Actor: "tester", Command: &clusterv1.RevokeControllerToken{Id: "unknown"}}
+			if _, err := a.node.Propose(t.Context(), refused); !fault.Is(err, fault.NotFound) {
+				t.Fatalf("got %v, want a command that is logged and refused", err)
+			}
+			b.reads(a)
+			c.reads(a)
+			a.kill()
+		})
+	})
+	a.plantConverted()
+
+	for _, x := range boxes {
+		x.more = higherFloor
+	}
+	b.start()
+	c.start()
+	var leader *box
+	w.eventually("b or c leads", func() bool {
+		if i := slices.IndexFunc(boxes[1:], func(x *box) bool { return x.node.raft.State() == raft.Leader }); i >= 0 {
+			leader = boxes[1+i]
+		}
+		return leader != nil
+	})
+	a.start()
+	w.eventually("the leader hears from a", func() bool { return leader.node.contacts.fresh(a.nodeID) })
+
+	err := leader.node.writeState(t.Context(), io.Discard, leader.node.raft.LastIndex(), leader.node.raft.CurrentTerm())
+	wantReason(t, err, fault.Refused, "conversion-failed")
+	for _, x := range boxes[1:] {
+		wantReason(t, x.node.MissingState(), fault.Unavailable, "below-floor")
+	}
+}
+
+func TestAnotherVoterConvertsIfTheLeaderCannot(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	boxes := w.cluster("a", "b")
+	a, b := boxes[0], boxes[1]
+	a.mustWrite("one")
+	b.reads(a)
+	a.kill()
+	b.kill()
+
+	a.more = []state.Module{{Name: "floor", Alterations: []state.Alteration{{Number: 9401, SQL: `ALTER TABLE missing ADD COLUMN flag TEXT`}}}}
+	b.more = higherFloor
+	a.start()
+	b.start()
+	w.converted(a, b)
+	if got := a.written(); !got["one"] {
+		t.Errorf("got the writes %v, want one", got)
 	}
 }

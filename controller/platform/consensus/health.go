@@ -33,6 +33,8 @@ type Health struct {
 	CannotWrite *fault.Error
 	// Moved is set if the members table has a different address than this controller advertises.
 	Moved *fault.Error
+	// MissingState is set while the controller waits for the leader's state.
+	MissingState *fault.Error
 	// LeaderChanges counts the leaders observed since startup.
 	LeaderChanges uint64
 }
@@ -42,7 +44,8 @@ func (n *Node) Health() Health {
 	h := Health{Leader: n.Leader(), Age: n.Age(), Applied: n.store.Applied(), DiskFree: float64(n.free.Load()) / 1e6,
 		ClockAhead: n.store.Now().Sub(n.cfg.Clock.Now()), DiskLow: n.diskLow.Load(), ClockWrong: n.clockDoubt(),
 		Excluded: n.excluded.Load(), Stalled: n.stalled(), CannotWrite: n.cannotWrite(),
-		Moved: n.unrecordedAddress(), LeaderChanges: n.leaders.changes.Load(), ClockGap: n.store.Gap().IsOpen()}
+		Moved: n.unrecordedAddress(), LeaderChanges: n.leaders.changes.Load(), ClockGap: n.store.Gap().IsOpen(),
+		MissingState: n.MissingState()}
 	h.OthersIssue = slices.ContainsFunc(n.dir.trusted(), func(m Member) bool {
 		return m.ID != n.cfg.NodeID && n.answerOf(m).GetDuties().GetIssues()
 	})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -68,4 +69,32 @@ func (n *Node) DropHistory(ctx context.Context, through uint64) error {
 		return fmt.Errorf("delete the log before index %d: %w", starts[next], err)
 	}
 	return nil
+}
+
+// cutHistory replaces a log or a snapshot that may begin below the floor, once. This controller can then rebuild its
+// state, and give one to a new member.
+func (n *Node) cutHistory() {
+	const longestWait = 10 * time.Second
+	for wait := floorEvery; pause(n.ctx, wait); wait = min(2*wait, longestWait) {
+		if awaitsState(n.store) {
+			continue
+		}
+
+		isCut, err := n.isHistoryCut()
+		if err == nil && !isCut {
+			err = n.DropHistory(n.ctx, n.store.Applied())
+		}
+		if err == nil {
+			return
+		}
+		n.cfg.Logger.Debug("failed to cut the log at the floor; trying again", "error", err)
+	}
+}
+
+func (n *Node) isHistoryCut() (bool, error) {
+	first, err := n.log.FirstIndex()
+	if err != nil || first == 1 {
+		return false, err
+	}
+	return startup.HasFloorSnapshot(n.cfg.DataDir)
 }

@@ -229,7 +229,7 @@ func (n *Node) startRaft(snaps raft.SnapshotStore) error {
 	replication := transport.Replication{NetworkTransport: n.net, AskAgain: conf.ElectionTimeout * 2 / 3} // by then the next voter has had its turn; see silence
 	n.acks = transport.NewAcks(transport.NewGate(replication, n.muted, n.follows, n.ctx.Done()))
 	if n.raft, err = raft.NewRaft(conf, watchdog.FSM{Stepping: floorGuard{tracedStore{n.store, n.cfg.Tracer}}, Dog: n.dog}, cached,
-		stable, snaps, n.acks); err != nil {
+		stable, forwardSnapshots{snaps, n.store}, n.acks); err != nil {
 		return fault.Wrap(err, fault.Internal, "raft", "raft cannot start")
 	}
 	n.gather.Apply = n.raft.Apply

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -14,6 +16,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/diskspace"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -166,5 +169,30 @@ func TestEachCommandOfTheTableHasASeverity(t *testing.T) {
 		if _, err := events.ParseSeverity(strings.Fields(line)[2]); err != nil {
 			t.Errorf("%s: %v", line, err)
 		}
+	}
+}
+
+func TestAConversionThatCouldFillTheDiskIsRefused(t *testing.T) {
+	j, folder := job(t, notes(addColour))
+	free, err := diskspace.FreeBytes(folder.Dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// A sparse file counts with its whole size, and takes no space.
+	files, err := filepath.Glob(filepath.Join(folder.Dir, "*", "state.db"))
+	if err != nil || len(files) != 1 {
+		t.Fatalf("got the state files %v, %v, want one", files, err)
+	}
+	large, err := os.Create(files[0] + "-large")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(large.Truncate(int64(free/2)), large.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := j.Write(t.Context(), io.Discard); !fault.Is(err, fault.Exhausted) {
+		t.Errorf("got %v, want a refusal for lack of space", err)
 	}
 }

@@ -85,30 +85,40 @@ func (j Job) Write(ctx context.Context, w io.Writer) (refused []Refusal, err err
 	return refused, err
 }
 
-func (j Job) applyTail(converted *state.Store) (refused []Refusal, _ error) {
+func (j Job) applyTail(converted *state.Store) ([]Refusal, error) {
+	var tail []*raft.Log // at most MaxTail
+	var outcomes []any
 	for entry, err := range j.Tail {
 		if err != nil {
 			return nil, err
 		}
+		tail, outcomes = append(tail, entry), append(outcomes, converted.Apply(entry))
+	}
+	return Refusals(tail, outcomes), nil
+}
 
-		outcome, _ := converted.Apply(entry).(*clusterv1.Outcome)
+// Refusals picks the refused commands from entries and from what Apply has returned for each.
+func Refusals(entries []*raft.Log, outcomes []any) (refused []Refusal) {
+	for i, entry := range entries {
+		outcome, _ := outcomes[i].(*clusterv1.Outcome)
 		if outcome.GetFault() == nil {
 			continue
 		}
+
 		var e clusterv1.Envelope
 		_ = proto.Unmarshal(entry.Data, &e) // the refusal says so if the entry is no envelope
 		refused = append(refused, Refusal{Index: entry.Index, Kind: e.Kind, Actor: e.Actor, Message: outcome.Fault.Message})
 	}
-	return refused, nil
+	return refused
 }
 
 // mostReported bounds the size of the command that records the conversion. Each refusal also has its command's own event.
 const mostReported = 100
 
-// record adds the conversion and its refusals to the audit log.
-func (j Job) record(converted *state.Store, refused []Refusal) error {
+// Record returns the command that adds a conversion and its refusals to the audit log. from is the index of the old state.
+func Record(from uint64, refused []Refusal) *clusterv1.RecordEvents {
 	done := Converted.On(state.UpgradeName)
-	done.Details = events.Values{"fromRevision": strconv.FormatUint(j.Store.Applied(), 10), "refused": strconv.Itoa(len(refused))}
+	done.Details = events.Values{"fromRevision": strconv.FormatUint(from, 10), "refused": strconv.Itoa(len(refused))}
 	all := []events.Event{done}
 	for _, r := range refused[:min(len(refused), mostReported)] {
 		e := TailRefused.On(state.UpgradeName)
@@ -121,6 +131,11 @@ func (j Job) record(converted *state.Store, refused []Refusal) error {
 		e.Actor = "system"
 		command.Bodies = append(command.Bodies, e.Bounded().Encode())
 	}
+	return command
+}
+
+func (j Job) record(converted *state.Store, refused []Refusal) error {
+	command := Record(j.Store.Applied(), refused)
 	envelope, err := state.NewEnvelope(state.Proposal{Command: command, Actor: "system", ID: rand.Text()}, converted.Now())
 	if err != nil {
 		return err

@@ -25,21 +25,37 @@ var untagged = []string{
 	"9231b420525471de73ecd6c286b7cde4f8e663dc",
 }
 
+// oldestCommit is the commit of Oldest.
+const oldestCommit = "3e461f3725862119f3537aec2c2e34721b53ccce"
+
 // shortestCommit is the fewest digits to which git shortens a commit.
 const shortestCommit = 7
 
 // IsTooOld reports whether a program's version names a release below Oldest. The v of a number is optional.
-func IsTooOld(version string) bool {
+func IsTooOld(version string) bool { return compare(version) < 0 }
+
+// IsOldest reports whether a program's version names Oldest, or a patch of it.
+func IsOldest(version string) bool { return compare(version) == 0 }
+
+// compare orders a version relative to Oldest. A development build is newer.
+func compare(version string) int {
 	if commit, err := module.PseudoVersionRev(version); err == nil { // its number says nothing about its age
-		return isUntaggedRelease(commit)
+		return compareCommit(commit)
 	}
 
 	if number := "v" + strings.TrimPrefix(version, "v"); strings.Contains(number, ".") && semver.IsValid(number) {
-		return semver.Compare(semver.MajorMinor(number), "v"+Oldest) < 0
+		return semver.Compare(semver.MajorMinor(number), "v"+Oldest)
 	}
-	return isUntaggedRelease(strings.TrimSuffix(version, "-dirty"))
+	return compareCommit(strings.TrimSuffix(version, "-dirty"))
 }
 
-func isUntaggedRelease(commit string) bool {
-	return len(commit) >= shortestCommit && slices.ContainsFunc(untagged, func(full string) bool { return strings.HasPrefix(full, commit) })
+func compareCommit(commit string) int {
+	abbreviates := func(full string) bool { return len(commit) >= shortestCommit && strings.HasPrefix(full, commit) }
+	switch {
+	case slices.ContainsFunc(untagged, abbreviates):
+		return -1
+	case abbreviates(oldestCommit):
+		return 0
+	}
+	return 1
 }

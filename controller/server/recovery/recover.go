@@ -14,8 +14,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
@@ -53,7 +51,9 @@ type RecoverPlan struct {
 	// SupersededBy is the controller that has already recovered the system without this one.
 	SupersededBy string `json:"supersededBy,omitempty"`
 	Rehearsal    bool   `json:"rehearsal,omitempty"`
-	Hash         string `json:"plan"`
+	// Converts means that the state is from an earlier release, which cannot open it afterwards.
+	Converts bool   `json:"converts,omitempty"`
+	Hash     string `json:"plan"`
 }
 
 func (p RecoverPlan) hash() string {
@@ -156,11 +156,10 @@ func (s *survivor) plan(ctx context.Context, o RecoverOptions) (self *members.Me
 		return nil, p, err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	p.Applied, p.Newest = store.Applied(), store.Now()
-	if p.Last, err = stopped.Tail(string(s.dir), p.Applied, func(*raft.Log) error { return nil }); err != nil {
+	p.Applied, p.Newest, p.Converts = store.Applied(), store.Now(), store.IsBelowFloor()
+	if p.Last, err = s.lastIndex(store); err != nil {
 		return nil, p, err
 	}
-	p.Last = max(p.Last, p.Applied)
 	var all []members.Member
 	err = store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		all, err = members.List(ctx, q)
@@ -241,6 +240,8 @@ type RecoverResult struct {
 	Era uint64 `json:"era"`
 	// EndedAccess is what a shared folder or a bucket knew beyond this controller's state.
 	EndedAccess ended.Report `json:"endedAccess"`
+	// Refused counts the commands at the end of an earlier release's log that the conversion has refused.
+	Refused int `json:"refusedCommands,omitempty"`
 }
 
 // Recover makes this controller the only member, with the state that it has. Use it when the majority is permanently
@@ -279,9 +280,10 @@ func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *sl
 		return res, err
 	}
 	defer r.Store.Close()
-	if err := s.replay(r.Store); err != nil {
+	if err := s.replay(r); err != nil {
 		return res, err
 	}
+	res.Refused = len(r.Refused)
 	p := self.Proto()
 	p.Address, p.Region, p.Zone = cfg.ClusterAddress(), cfg.Region, cfg.Zone
 	cause := "recover"
@@ -329,24 +331,4 @@ func (s *survivor) copyState(ctx context.Context) (scratch string, err error) {
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	return scratch, store.CopyTo(ctx, scratch)
-}
-
-// replay applies the log entries that are not yet in the state, because a majority may have acknowledged some of them.
-func (s *survivor) replay(store *state.Store) error {
-	var batch []*raft.Log
-	flush := func() {
-		if len(batch) > 0 {
-			store.ApplyBatch(batch)
-			batch = nil
-		}
-	}
-	_, err := stopped.Tail(string(s.dir), store.Applied(), func(l *raft.Log) error {
-		e := *l
-		if batch = append(batch, &e); len(batch) == 512 {
-			flush()
-		}
-		return nil
-	})
-	flush()
-	return err
 }

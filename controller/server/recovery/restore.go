@@ -71,6 +71,8 @@ type RestoreResult struct {
 	ArchiveProblem  string `json:"archiveProblem,omitempty"`
 	// EndedAccess says how far the record reaches, and what the restore has ended again.
 	EndedAccess ended.Report `json:"endedAccess"`
+	// Converted means that the backup was from an earlier release, which cannot open the restored state.
+	Converted bool `json:"converted,omitempty"`
 	// Newer lists the backups beside this one that hold a later state.
 	Newer []string `json:"newerBackups,omitempty"`
 }
@@ -220,7 +222,7 @@ func (w *restoration) begin(ctx context.Context, r *era.Era, identityKey crypto.
 	if err != nil {
 		return err
 	}
-	w.res.Era, w.res.Removed = era.Era, era.Removed
+	w.res.Era, w.res.Removed, w.res.Converted = era.Era, era.Removed, r.IsConverted
 
 	w.res.EndedAccess, err = r.EndAccess(ctx, record, restorer)
 	return err

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"log/slog"
 	"net"
-	"net/http"
 
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
@@ -74,16 +73,7 @@ func (s Server) Run(ctx context.Context, ready func()) error {
 }
 
 func (s Server) refuseHTTP(ctx context.Context, l net.Listener) error {
-	server := ports.HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/livez" { // a restart would change nothing
-			rest.WriteProblem(w, r, s.Stop.Fault())
-			return
-		}
-
-		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write([]byte(`{"ok":true}` + "\n")) // fails only if the client has left
-	}), s.Logger)
-
+	server := ports.HTTPServer(ports.Refusing(s.Stop.Fault()), s.Logger)
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	return ports.Ended(server.Serve(l))
 }

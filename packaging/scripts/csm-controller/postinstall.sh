@@ -32,15 +32,18 @@ systemd-sysusers csm-controller.conf
 systemctl daemon-reload
 if systemctl --quiet is-active csm-controller.service; then
   why=
+  next="When you are ready: systemctl restart csm-controller"
   if [ -e /etc/csm/no-restart ]; then
     why="/etc/csm/no-restart exists"
   elif sed 's/#.*//' /etc/csm/controller.yaml | grep -qw custodians; then
     why="custodians may have to open the new one"
-  elif ! runuser -u csm -- csm-controller config check --quiet >/dev/null; then
+  elif ! problems=$(runuser -u csm -- csm-controller config check --quiet 2>/dev/null); then
     why="'csm-controller config check' fails"
+    next="Do what it says before you restart the controller:
+$problems"
   fi
   if [ -n "$why" ]; then
-    echo "csm-controller: the old program runs on, because $why. When you are ready: systemctl restart csm-controller"
+    echo "csm-controller: the old program runs on, because $why. $next"
   else # a start may wait for an HSM or Vault, and continues after the timeout
     timeout 120 "$(command -v deb-systemd-invoke || echo systemctl)" restart csm-controller.service ||
       echo "csm-controller: not back yet; see journalctl -u csm-controller"

@@ -119,7 +119,16 @@ func (e *deployment) wantConvertedOnce() {
 	e.t.Helper()
 	e.consistent()
 	e.remembers()
+	e.wantRevocationAndEvents()
 
+	e.csm("ca", "create-issuer", "next", "--region", "eu-west")
+	e.signs(e.Controllers[0], "next")
+	e.consistent()
+}
+
+// wantRevocationAndEvents checks the revocation in the log's tail, and that the audit log has one conversion without a loss.
+func (e *deployment) wantRevocationAndEvents() {
+	e.t.Helper()
 	name := strings.TrimSpace(e.csm("certificate", "search", released.Leaked, "-o", "name"))
 	for _, c := range e.Controllers {
 		var leaked struct{ State string }
@@ -136,10 +145,6 @@ func (e *deployment) wantConvertedOnce() {
 			e.t.Errorf("%s: got the events %v, want %d", action, found.Items, want)
 		}
 	}
-
-	e.csm("ca", "create-issuer", "next", "--region", "eu-west")
-	e.signs(e.Controllers[0], "next")
-	e.consistent()
 }
 
 // finishesRotation starts today's agents, of which one has an open journal, and waits until the old CA can be retired.

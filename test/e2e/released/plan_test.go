@@ -33,13 +33,13 @@ func (p planned) now() (title, controller string) {
 }
 
 // said runs csm and gives what it printed, all of it, and its exit code.
-func (m *mixed) said(args ...string) (string, int) {
-	m.t.Helper()
-	c := exec.CommandContext(m.t.Context(), filepath.Join(m.CSM, "csm"), args...)
-	c.Env = append(os.Environ(), "HOME="+m.Dir, "CSM_CONFIG="+m.Contexts())
+func (e *deployment) said(args ...string) (string, int) {
+	e.t.Helper()
+	c := exec.CommandContext(e.t.Context(), filepath.Join(e.CSM, "csm"), args...)
+	c.Env = append(os.Environ(), "HOME="+e.Dir, "CSM_CONFIG="+e.Contexts())
 	out, err := c.CombinedOutput()
 	if err != nil && !errors.As(err, new(*exec.ExitError)) {
-		m.t.Fatal(err)
+		e.t.Fatal(err)
 	}
 	return string(out), c.ProcessState.ExitCode()
 }

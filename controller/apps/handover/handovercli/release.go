@@ -117,7 +117,8 @@ func (x *release) start(heir api.HandOverBody, roles api.HandedOverRoles) error 
 // the command can be repeated as it was.
 func (x *release) resume(heir api.HandOverBody, roles api.HandedOverRoles) (err error) {
 	x.describe(roles, heir)
-	if isRepeat := x.unfinished != nil && x.Plan != ""; !isRepeat || x.DryRun {
+	isRepeat := x.unfinished != nil && x.Plan != ""
+	if x.DryRun || !isRepeat {
 		if err := x.Confirm(cli.Change{Verb: "hand over", Name: x.cluster, Grave: true}); err != nil || x.DryRun {
 			return err
 		}

@@ -138,6 +138,8 @@ func leaderCheck(h consensus.Health) Check {
 	switch {
 	case h.Excluded != nil:
 		c.OK, c.Detail, c.Remedy = false, h.Excluded.Message, h.Excluded.Remedy
+	case h.MissingState != nil:
+		c.Name, c.OK, c.Detail, c.Remedy = "state", false, h.MissingState.Message, h.MissingState.Remedy
 	case h.Stalled != nil: // the check of the disk names the cause
 		c.Detail = "unknown while the disk is stalled"
 	case h.Moved != nil && h.Age > staleAfter:

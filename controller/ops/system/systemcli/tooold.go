@@ -16,6 +16,27 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+// readPlanFor returns the plan for an upgrade to a release. It corrects the plan of a controller whose state that release must convert.
+func readPlanFor(s *cli.Session, release string) (upgrade.UpgradePlan, json.RawMessage, error) {
+	p, raw, author, err := cli.GetWithAuthor(s, getUpgrade(release))
+	if err != nil {
+		return p, nil, err
+	}
+	system, _, err := cli.Get(s, op.GetSystem())
+	if err != nil {
+		return p, nil, fmt.Errorf("read the releases of the controllers: %w", err)
+	}
+
+	i := slices.IndexFunc(system.Controllers, func(c api.Controller) bool { return resource.Last(c.Name) == author })
+	if i < 0 || !p.NeedsConversion(system.Controllers[i].Version, release) {
+		return p, raw, nil
+	}
+
+	p = p.ByConversion()
+	raw, err = json.Marshal(p)
+	return p, raw, err
+}
+
 // addTooOldAgents adds the agents that the new release refuses to the findings of p, and returns the plan's new document. It runs
 // in csm, because the first plan comes from a controller that does not know what its successor refuses.
 func addTooOldAgents(s *cli.Session, p *upgrade.UpgradePlan, raw json.RawMessage) (json.RawMessage, error) {
@@ -56,6 +77,11 @@ func listTooOldAgents(s *cli.Session) (map[string][]string, error) {
 
 // needsNewerAgent leaves out nodes that take no part any more, and those to which each push brings the controller's own agent.
 func needsNewerAgent(n api.Node) bool {
-	isReleased := n.Obstacle != nil && n.Obstacle.Code == "released"
-	return supported.IsTooOld(n.Agent.Version) && n.State != "revoked" && !isReleased && !n.Agent.Pushed
+	if n.State == "revoked" || n.Agent.Pushed {
+		return false
+	}
+	if n.Obstacle != nil && n.Obstacle.Code == "released" {
+		return false
+	}
+	return supported.IsTooOld(n.Agent.Version)
 }

@@ -30,7 +30,7 @@ func Upgrade(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&version, "release", "",
 		"release to be installed; default: that of csm, or a newer one that a controller runs")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		p, raw, err := readPlan(s, cli.Pick(version, ui.Version))
+		p, raw, err := readPlanFor(s, cli.Pick(version, ui.Version))
 		if err != nil {
 			return err
 		}
@@ -49,10 +49,6 @@ func Upgrade(a *cli.App) *cobra.Command {
 
 func getUpgrade(version string) op.Request[upgrade.UpgradePlan] {
 	return op.As[upgrade.UpgradePlan](op.GetUpgrade(op.GetUpgradeQuery{Version: version}))
-}
-
-func readPlan(s *cli.Session, version string) (upgrade.UpgradePlan, json.RawMessage, error) {
-	return cli.Get(s, getUpgrade(version))
 }
 
 var planStates = map[string]string{
@@ -117,7 +113,7 @@ func systemFinalize(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		p, _, err := readPlan(s, "")
+		p, _, err := cli.Get(s, getUpgrade(""))
 		if err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Order is what to sign, out of which state, and where the result goes.
@@ -16,6 +17,19 @@ type Order struct {
 	Internode                   bool
 	Out, Entry                  string
 	Validity                    cli.Span
+}
+
+// InDefaultTenant completes short names for csm-controller, which has no context.
+func (o Order) InDefaultTenant() (Order, error) {
+	return o.withFullNames(&cli.Session{Target: cli.Context{Tenant: resource.DefaultTenant}})
+}
+
+func (o Order) withFullNames(s *cli.Session) (_ Order, err error) {
+	o.Authority = s.AuthorityName(o.Authority)
+	if o.Node != "" {
+		o.Node, err = s.NodeName(o.Node)
+	}
+	return o, err
 }
 
 // Issue makes the command for one of the two programs; the caller gives it its work.

@@ -36,12 +36,10 @@ func start(a *cli.App, o Order, cmd *cobra.Command) error {
 		return err
 	}
 	s := &cli.Session{App: a, Global: g, Cmd: cmd, Target: target}
-	full := map[string]string{"ca": s.AuthorityName(o.Authority)}
-	if o.Node != "" {
-		if full["node"], err = s.NodeName(o.Node); err != nil {
-			return err
-		}
+	if o, err = o.withFullNames(s); err != nil {
+		return err
 	}
+	full := map[string]string{"ca": o.Authority, "node": o.Node}
 	path, err := find()
 	if err != nil {
 		return err

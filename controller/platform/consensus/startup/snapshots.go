@@ -9,6 +9,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Retain is how many snapshots are kept: the newest, and one more in case it is corrupted.
@@ -85,6 +87,27 @@ func moveUnlisted(dataDir, dir string) (moved []string, err error) {
 		moved = append(moved, to)
 	}
 	return moved, nil
+}
+
+// HasFloorSnapshot reports whether the newest snapshot holds a state at the floor. It reads only the header, because the
+// store's Open would check the whole file.
+func HasFloorSnapshot(dataDir string) (bool, error) {
+	store, err := Snapshots(dataDir, nil)
+	if err != nil {
+		return false, err
+	}
+	snapshots, err := store.List()
+	if err != nil || len(snapshots) == 0 {
+		return false, err
+	}
+
+	content, err := os.Open(filepath.Join(dataDir, "snapshots", snapshots[0].ID, "state.bin"))
+	if err != nil {
+		return false, err
+	}
+	defer content.Close()
+	info, err := state.ReadSnapshotInfo(content)
+	return info.Floor >= state.Floor, err
 }
 
 // RemoveSnapshots deletes the given snapshots, and the damaged ones that PickSnapshot has moved away.

@@ -42,6 +42,12 @@ type Era struct {
 	log    *privateLog
 	Domain *domain.Domain
 
+	// IsConverted means that the state was below the floor.
+	IsConverted bool
+	// Refused has the commands of that state's log that the conversion has refused.
+	Refused []conversion.Refusal
+
+	opened   uint64 // the index of the state before any command
 	repeater *ended.Repeater
 }
 
@@ -99,6 +105,10 @@ func (l *privateLog) Propose(ctx context.Context, p state.Proposal) (state.Resul
 // term above both term and the state's own.
 func Open(ctx context.Context, cfg settings.Config, in datadir.Installation, modules []state.Module, dir string, kek *keyring.KEK,
 	recipient string, term uint64, log *slog.Logger) (*Era, error) {
+	isOld, err := conversion.IsNeeded(ctx, dir, modules)
+	if err != nil {
+		return nil, err
+	}
 	if err := conversion.Raise(ctx, dir, modules); err != nil {
 		return nil, err
 	}
@@ -110,7 +120,8 @@ func Open(ctx context.Context, cfg settings.Config, in datadir.Installation, mod
 	if err != nil {
 		return nil, err
 	}
-	r := &Era{cfg: cfg, in: in, Store: store, repeater: repeater, log: &privateLog{store: store, term: max(term, store.AppliedTerm()) + 1}}
+	r := &Era{cfg: cfg, in: in, Store: store, IsConverted: isOld, opened: store.Applied(), repeater: repeater,
+		log: &privateLog{store: store, term: max(term, store.AppliedTerm()) + 1}}
 	r.Domain = domain.AssembleOn(cfg, keyring.New(store, r.log, kek, recipient), store, r.log, metrics.New(), clockwork.NewRealClock())
 	return r, nil
 }
@@ -130,6 +141,11 @@ func (r *Era) Begin(ctx context.Context, next []*clusterv1.Member, cause string,
 		Command: &clusterv1.BeginEra{Members: next, Cause: cause, Source: source}})
 	if err != nil {
 		return nil, err
+	}
+	if r.IsConverted {
+		if _, err := r.log.Propose(ctx, state.Proposal{Actor: "system", Command: conversion.Record(r.opened, r.Refused)}); err != nil {
+			return nil, fmt.Errorf("record the conversion: %w", err)
+		}
 	}
 	if err := move.RaiseTargets(ctx, r.log, actor, cause); err != nil {
 		return nil, err

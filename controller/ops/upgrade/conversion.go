@@ -1,0 +1,35 @@
+package upgrade
+
+import "github.com/cassandra-security-manager/csm/controller/platform/supported"
+
+// NeedsConversion reports whether a rolling upgrade to the target release would stop at the first controller, because the
+// state is older than that of a finalized 1.2.0. author is the release of the controller that made p, which cannot know this.
+func (p UpgradePlan) NeedsConversion(author, target string) bool {
+	if supported.IsTooOld(target) || supported.IsOldest(target) {
+		return false
+	}
+
+	// A controller describes only the changes that its own release knows.
+	isFinalized := len(p.Opens) == 0 && p.State != Waiting && p.State != Finalizing
+	return supported.IsTooOld(author) || supported.IsOldest(author) && !isFinalized
+}
+
+// ByConversion returns p with the steps of a conversion in place of those of a rolling upgrade. None can be seen as done:
+// the plan of a converted system comes from the new release.
+func (p UpgradePlan) ByConversion() UpgradePlan {
+	p.Opens, p.Copies = []string{}, []UpgradeCopy{}
+	p.Findings = append([]UpgradeFinding{{
+		Message: "the state is older than that of a finalized " + supported.Oldest + ", so the controllers cannot be upgraded one at a time",
+		Remedy: "to avoid downtime, run " + supported.Oldest + " on all of them and finalize that upgrade first; " +
+			"otherwise follow the steps below"}}, p.Findings...)
+
+	p.Steps = []UpgradeStep{
+		{Title: "Make a backup", State: Now, Commands: []string{makeBackup}},
+		{Title: "Install the new release on each controller, and read what its conversion revokes", State: Later,
+			Commands: []string{installController, "sudo -u csm csm-controller config check"}},
+		{Title: "Stop all controllers, and then start all; Cassandra keeps serving", State: Later,
+			Commands: []string{"systemctl stop csm-controller", "systemctl start csm-controller"},
+			Wait:     "until `csm system plan-upgrade` answers again; it then shows the remaining steps"},
+	}
+	return p
+}
