@@ -74,7 +74,7 @@ func TestARecoveryConvertsAndSaysSo(t *testing.T) {
 	survivor := e.Controllers[0]
 
 	out, err := survivor.Command(t.Context(), "recover", "--dry-run")
-	hash := regexp.MustCompile(`--plan ([0-9a-f]+)`).FindStringSubmatch(out)
+	hash := regexp.MustCompile(`plan: +([0-9a-f]+)`).FindStringSubmatch(out)
 	if err != nil || hash == nil || !strings.Contains(out, "converts") {
 		t.Fatalf("got %v and %s, want a plan that names the conversion", err, out)
 	}
