@@ -30,7 +30,7 @@ type Picture struct {
 	Names []string
 
 	roster roster
-	// summary is set if the stored reports have only a summary of the keyspaces.
+	// summary is set if the stored reports have only a summary of the keyspaces, and state.Release13 is not in force.
 	summary *summary
 }
 
@@ -58,11 +58,14 @@ func PictureOf(ctx context.Context, q state.Querier, cluster string, now time.Ti
 
 	reports = slices.DeleteFunc(slices.Clone(reports), func(t healthReport) bool { return !t.counts })
 	p.Ring = p.roster.ring
-	p.addKeyspaces(cluster, reports, now)
 
-	if hasOnlyOldAgents(reports) {
+	if is13, err := state.InForce(ctx, q, state.Release13); err != nil {
+		return p, fmt.Errorf("read the schema: %w", err)
+	} else if !is13 && hasOnlySummaries(reports) {
 		p.summary = summaryOf(reports)
 	}
+
+	p.addKeyspaces(cluster, reports, now)
 	return p, nil
 }
 
@@ -78,7 +81,7 @@ func rosterOf(ctx context.Context, q state.Querier, cluster string) (roster, err
 		}}.Of(ctx, q, cluster)
 }
 
-// newRoster merges the views. Those of older agents have no places, so a member's own agent may supply its place. It is pure.
+// newRoster merges the views. A listing may show no places, so a member's own agent may supply its place. It is pure.
 func newRoster(views viewGroups, nodes []enrolledNode) roster {
 	members, dispute := mergeViews(views)
 
@@ -122,7 +125,7 @@ func mergeViews(views viewGroups) (members map[string]topology.Member, dispute s
 		for _, peer := range v.members {
 			m := peer.member()
 			earlier, isListed := members[m.HostID]
-			hasTwoPlaces := earlier.IsKnown() && m.IsKnown() // an older agent reports none
+			hasTwoPlaces := earlier.IsKnown() && m.IsKnown() // a listing may show none
 
 			switch {
 			case len(isRead) == 1:
@@ -222,9 +225,6 @@ func (p *Picture) addGroup(group *agentv1.KeyspaceGroup, versions map[string]str
 func whyNoKeyspaces(cluster string, reports []healthReport) string {
 	if slices.ContainsFunc(reports, func(t healthReport) bool { return t.facts.GetKeyspaces() != nil }) {
 		return "the agents have not read the keyspaces for three hours"
-	}
-	if hasOnlyOldAgents(reports) {
-		return "the agents are too old to report the keyspaces"
 	}
 
 	return "no agent has read the keyspaces over CQL (`csm cluster health " + resource.Last(cluster) + "` says why)"

@@ -1,7 +1,6 @@
 package ring
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -123,7 +121,7 @@ func TestThePictureHasEachRecentVersionOfAKeyspace(t *testing.T) {
 		{"unnamed ones", reports{many}, "[logs, 7 more]", "", ""},
 		{"a cut list beside a whole one", reports{cutOff, shop}, "[logs shop]", "", "cut off"},
 		{"an old list", reports{keyspaceReport(4*time.Hour, 3, "shop")}, "[]", "", "three hours"},
-		{"old agents", reports{old}, "[]", "", "too old"},
+		{"only a summary", reports{old}, "[]", "", "over CQL"},
 		{"no login", reports{silent}, "[]", "", "over CQL"},
 	} {
 		var p Picture
@@ -136,28 +134,6 @@ func TestThePictureHasEachRecentVersionOfAKeyspace(t *testing.T) {
 		expect(t, c.name+": keyspaces", fmt.Sprint(names), c.keyspaces)
 		expect(t, c.name+": disputed", strings.Join(p.Disputed, " "), c.disputed)
 		expectPhrase(t, c.name, strings.Join(p.Unknown, ""), c.reason)
-	}
-}
-
-func TestTheSummaryDecidesOnlyForOldAgents(t *testing.T) {
-	old := &agentv1.HealthFacts{Placement: &agentv1.Placement{Replicas: 3}}
-	current := &agentv1.HealthFacts{Placement: old.Placement, Keyspaces: &agentv1.Keyspaces{}}
-
-	for _, c := range []struct {
-		name   string
-		report *agentv1.HealthFacts
-		want   bool
-	}{
-		{"all are new", current, false},
-		{"old agents", old, true},
-	} {
-		r := enrolled(t, "a")
-		r.report('a', &agentv1.InstanceFacts{Health: c.report})
-
-		p := read(r, func(ctx context.Context, q state.Querier, cluster string) (Picture, error) {
-			return PictureOf(ctx, q, cluster, r.Clock.Now())
-		})
-		expect(t, c.name, p.summary != nil, c.want)
 	}
 }
 
@@ -186,10 +162,8 @@ func TestARackMayGoAtOnceOnlyIfTheRingCanLoseIt(t *testing.T) {
 	expect(t, "one replica, and racks of one node", pictured("a b c", replicated(topology.AuthKeyspace, 1)).RackHoldsLogins(), false)
 }
 
-func TestKeyspacesAreLackingUnlessAListOrASummaryHasThem(t *testing.T) {
+func TestKeyspacesAreLackingUnlessAListHasThem(t *testing.T) {
 	expect(t, "nothing", Picture{}.LacksKeyspaces(), true)
-	expect(t, "an empty summary", Picture{summary: &summary{}}.LacksKeyspaces(), true)
-	expect(t, "a summary", Picture{summary: &summary{replicas: 3}}.LacksKeyspaces(), false)
 	expect(t, "a list", pictured("a", replicated("shop", 1)).LacksKeyspaces(), false)
 }
 

@@ -10,7 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// A stored health report may have only a summary of the keyspaces. This file has what only such reports need.
+// A stored health report may have only a summary of the keyspaces. Release 1.2.0 decides by that summary, so Apply does too until
+// state.Release13 is in force. From then on such a report leaves the keyspaces unknown. This file goes with the gate.
 
 // fewestRacks is how many racks a data centre needs so that the others hold a quorum.
 const fewestRacks = 3
@@ -30,8 +31,8 @@ type summary struct {
 	isAuthScattered bool
 }
 
-// hasOnlyOldAgents reports whether agents have read the keyspaces, but none lists them.
-func hasOnlyOldAgents(reports []healthReport) bool {
+// hasOnlySummaries reports whether agents have read the keyspaces, but none lists them.
+func hasOnlySummaries(reports []healthReport) bool {
 	return slices.ContainsFunc(reports, func(t healthReport) bool { return t.facts.GetPlacement() != nil }) &&
 		!slices.ContainsFunc(reports, func(t healthReport) bool { return t.facts.GetKeyspaces() != nil })
 }

@@ -1,13 +1,15 @@
 package ring
 
 import (
+	"context"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// summarised returns a picture of racks, as in placed, whose keyspaces only the summaries of old agents describe.
+// summarised returns a picture of racks, as in placed, whose keyspaces only stored summaries describe.
 func summarised(racks string, all ...*agentv1.HealthFacts) Picture {
 	var reports []healthReport
 	for _, facts := range all {
@@ -23,7 +25,36 @@ func placing(replicas uint32, scattered ...string) *agentv1.HealthFacts {
 	return &agentv1.HealthFacts{Placement: &agentv1.Placement{Replicas: replicas, Scattered: scattered}}
 }
 
-func TestWithOldAgentsARackGoesAtOnceOnlyIfEachHoldsOneReplica(t *testing.T) {
+func TestASummaryDecidesOnlyWithoutAListAndUntilTheUpgradeIsFinalized(t *testing.T) {
+	withList := placing(3)
+	withList.Keyspaces = &agentv1.Keyspaces{}
+
+	for _, c := range []struct {
+		name              string
+		report            *agentv1.HealthFacts
+		isFinalized, want bool
+	}{
+		{"a summary", placing(3), false, true},
+		{"beside a list", withList, false, false},
+		{"after finalizing", placing(3), true, false},
+	} {
+		r := enrolled(t, "a")
+		r.report('a', &agentv1.InstanceFacts{Health: c.report})
+		if c.isFinalized {
+			r.Upgrade(t)
+		}
+
+		p := read(r, func(ctx context.Context, q state.Querier, cluster string) (Picture, error) {
+			return PictureOf(ctx, q, cluster, r.Clock.Now())
+		})
+		expect(t, c.name+": it decides", p.summary != nil, c.want)
+		expect(t, c.name+": keyspaces are lacking", p.LacksKeyspaces(), !c.want)
+	}
+
+	expect(t, "an empty summary lacks keyspaces", Picture{summary: &summary{}}.LacksKeyspaces(), true)
+}
+
+func TestWithSummariesARackGoesAtOnceOnlyIfEachHoldsOneReplica(t *testing.T) {
 	for _, c := range []struct {
 		name, racks, nodes string
 		report             *agentv1.HealthFacts
@@ -46,7 +77,7 @@ func TestWithOldAgentsARackGoesAtOnceOnlyIfEachHoldsOneReplica(t *testing.T) {
 	expect(t, "two racks with agents", p.HasThreeRacks(p.nodes("ab")), false)
 }
 
-func TestWithOldAgentsTheWorstSummaryOfTheRolesCounts(t *testing.T) {
+func TestWithSummariesTheWorstSummaryOfTheRolesCounts(t *testing.T) {
 	type reports = []*agentv1.HealthFacts
 	withAuth := func(replicas uint32) *agentv1.HealthFacts {
 		return &agentv1.HealthFacts{Placement: &agentv1.Placement{AuthReplicas: replicas}}
@@ -68,7 +99,7 @@ func TestWithOldAgentsTheWorstSummaryOfTheRolesCounts(t *testing.T) {
 	}
 }
 
-func TestWithOldAgentsARestartWaitsUnlessEachQuorumSurelyStays(t *testing.T) {
+func TestWithSummariesARestartWaitsUnlessEachQuorumSurelyStays(t *testing.T) {
 	thin := func(keyspace string, scattered ...string) *agentv1.HealthFacts {
 		return &agentv1.HealthFacts{Placement: &agentv1.Placement{Thin: &keyspace, Scattered: scattered}}
 	}
@@ -91,7 +122,7 @@ func TestWithOldAgentsARestartWaitsUnlessEachQuorumSurelyStays(t *testing.T) {
 		{"two nodes of its rack", "a", "gh", safe, thin(""), ""},
 		{"which may hold two replicas", "a", "gh", Restart{}, thin(""), "gh"},
 		{"a thin keyspace", "a", "g", safe, thin("shop"), "g"},
-		{"an agent that cannot tell", "a", "g", safe, placing(3), "g"},
+		{"a summary that does not say", "a", "g", safe, placing(3), "g"},
 		{"scattered roles", "a", "g", Restart{UsesLogins: true}, thin("", topology.AuthKeyspace), "g"},
 		{"which no node reads", "a", "g", safe, thin("", topology.AuthKeyspace), ""},
 	} {
