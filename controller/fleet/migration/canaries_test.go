@@ -21,7 +21,7 @@ func toWatch(t *testing.T, origin tlschange.Settings, places string, quiet time.
 	}
 
 	r.spec.Quiet = quiet
-	r.turn()
+	r.relist()
 	return r
 }
 

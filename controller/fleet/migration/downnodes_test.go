@@ -21,15 +21,6 @@ func (r *ring) stop(numbers ...int) {
 	r.turn()
 }
 
-// withOldAgents returns a change to agents that report only a summary of the keyspaces. amend may be nil.
-func withOldAgents(amend func(*agentv1.Placement)) func(*ring) {
-	return func(r *ring) {
-		if r.keyspaces = nil; amend != nil {
-			amend(r.placement)
-		}
-	}
-}
-
 func TestANodeThatIsDownHoldsOnlyTheRestartsThatWouldCostAQuorum(t *testing.T) {
 	const twoDatacenters = "a1 a1 a2 a3 b1 b2 b3"
 	for name, c := range map[string]struct {
@@ -48,13 +39,7 @@ func TestANodeThatIsDownHoldsOnlyTheRestartsThatWouldCostAQuorum(t *testing.T) {
 		"a strategy that CSM does not know":        {twoDatacenters, []int{1}, func(r *ring) { r.keyspaces["shop"] = "Other" }, ""},
 		"the data is in the other data centre":     {"a1 a2 a3 b1 b2 b3", []int{1, 2}, func(r *ring) { r.keyspaces["shop"] = "b:3" }, "n4 n5 n6"},
 		"a rack without data":                      {"a2 a2 a1 a3", []int{1}, func(r *ring) { r.makeCoordinator(4) }, "n4"},
-
-		"old agents":                           {twoDatacenters, []int{1}, withOldAgents(nil), "n2 n5 n6 n7"},
-		"old agents and two racks":             {twoDatacenters, []int{1, 3}, withOldAgents(nil), ""},
-		"old agents and a thin keyspace":       {twoDatacenters, []int{1}, withOldAgents(func(p *agentv1.Placement) { p.Thin = new("shop") }), "n2"},
-		"older agents do not say what is thin": {twoDatacenters, []int{1}, withOldAgents(func(p *agentv1.Placement) { p.Thin = nil }), "n2"},
-		"old agents and replicas that ignore racks": {twoDatacenters, []int{1},
-			withOldAgents(func(p *agentv1.Placement) { p.Scattered, p.Thin = []string{"shop"}, new("shop") }), ""},
+		"no agent has read the keyspaces":          {twoDatacenters, []int{1}, func(r *ring) { r.keyspaces = nil }, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

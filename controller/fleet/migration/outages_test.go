@@ -68,7 +68,7 @@ func TestThePlanNamesTheKeyspacesAndTheConsistencyOfAnOutage(t *testing.T) {
 		"roles with three replicas": {withLogins, "a1 a2 a3", map[string]string{"shop": "a:3", "system_auth": "a:3"}, "none at ONE"},
 		"another strategy": {stock, "a1 a2 a3", map[string]string{"shop": "Other"},
 			"unknown, because CSM does not know where Other puts the replicas of shop"},
-		"old agents": {stock, "a1 a2 a3", nil, "unknown, because the agents are too old to report the keyspaces"},
+		"unread keyspaces": {stock, "a1 a2 a3", nil, "unknown, because no agent has read the keyspaces"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -110,10 +110,9 @@ func TestRacksAreRefusedUnlessTheRingCanLoseEach(t *testing.T) {
 		prepare func(*ring)
 		want    string
 	}{
-		"a rack without data":            {func(r *ring) { r.makeCoordinator(5) }, "a has 2 racks with data"},
-		"old agents, and no data in one": {func(r *ring) { r.makeCoordinator(5); r.keyspaces = nil }, "a has 2 racks"},
-		"more replicas than racks":       {func(r *ring) { r.keyspaces["shop"] = "a:4" }, "the rack a/1 can hold several replicas of shop"},
-		"the file names another rack":    {func(r *ring) { r.nodes[4].place.Rack = "2" }, "a has 2 racks with data"},
+		"a rack without data":         {func(r *ring) { r.makeCoordinator(5) }, "a has 2 racks with data"},
+		"more replicas than racks":    {func(r *ring) { r.keyspaces["shop"] = "a:4" }, "the rack a/1 can hold several replicas of shop"},
+		"the file names another rack": {func(r *ring) { r.nodes[4].place.Rack = "2" }, "a has 2 racks with data"},
 		"the list of keyspaces is cut": {func(r *ring) {
 			r.nodes[1].amend = func() { r.nodes[1].Instance.Health.Keyspaces.Truncated = true }
 		}, "the list of keyspaces is cut off"},

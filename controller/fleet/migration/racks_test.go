@@ -23,21 +23,27 @@ func inRacks(t *testing.T, origin tlschange.Settings, places string) *ring {
 
 func inRacksOf(t *testing.T, w *resttest.World, origin tlschange.Settings, places string) *ring {
 	r := ringOf(t, w, 0, origin)
-	factors := map[string]bool{}
 	for place := range strings.FieldsSeq(places) {
 		n := r.join(origin)
 		n.Instance.Datacenter, n.Instance.Rack = place[:1], place[1:]
-		n.place = topology.Place{Datacenter: place[:1], Rack: place[1:]}
-		factors[place[:1]+":3"] = true
+	}
+
+	r.spec.Goal = migration.Restart
+	r.relist()
+	return r
+}
+
+// relist puts each member where its agent reports it, with three replicas in each data centre, and lets all agents notice.
+func (r *ring) relist() {
+	factors := map[string]bool{}
+	for _, n := range r.nodes {
+		n.place = topology.Place{Datacenter: n.Instance.Datacenter, Rack: n.Instance.Rack}
+		factors[n.place.Datacenter+":3"] = true
 	}
 
 	everywhere := strings.Join(slices.Sorted(maps.Keys(factors)), " ")
 	r.keyspaces = map[string]string{"shop": everywhere, "system_auth": everywhere}
-
-	r.spec.Goal = migration.Restart
-	r.placement = &agentv1.Placement{Replicas: 3, AuthReplicas: 3, Thin: new("")}
-	r.turn()
-	return r
+	r.stop()
 }
 
 func byRack(t *testing.T, origin tlschange.Settings, places string) *ring {

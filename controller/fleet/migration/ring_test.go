@@ -37,7 +37,7 @@ type node struct {
 	look    uint64
 	// cutOff makes the others see the node as down until it restarts.
 	cutOff bool
-	// cannotWatch makes its agent ignore MigrationTarget.watch.
+	// cannotWatch makes its agent answer as one that has yet to receive MigrationTarget.watch.
 	cannotWatch bool
 	works       []*agentv1.Work
 	// isSilent makes its agent answer no health request, and isAway makes it do nothing at all.
@@ -63,8 +63,7 @@ type ring struct {
 	nodes []*node
 	// strangers are members without an agent.
 	strangers int
-	placement *agentv1.Placement
-	// keyspaces has the replication of each, as keyspacesOf reads it. If it is nil, the agents report only a summary.
+	// keyspaces has the replication of each, as keyspacesOf reads it. If it is nil, the agents cannot read them.
 	keyspaces map[string]string
 	// restarts lists the nodes that called their hooks; those of one turn are joined by "+".
 	restarts []string
@@ -76,7 +75,8 @@ func newRing(t *testing.T, size int, origin tlschange.Settings) *ring {
 
 func ringOf(t *testing.T, w *resttest.World, size int, origin tlschange.Settings) *ring {
 	r := &ring{t: t, w: w, Migrations: migration.Migrations{Store: w.Log.Store, Log: w.Log, Clock: w.Log.Clock},
-		spec: migration.Spec{Cluster: w.Cluster("prod"), Goal: migration.MutualTLS}, placement: &agentv1.Placement{Replicas: 3}}
+		spec:      migration.Spec{Cluster: w.Cluster("prod"), Goal: migration.MutualTLS},
+		keyspaces: map[string]string{"shop": "dc1:3", "system_auth": "dc1:3"}}
 	for range size {
 		r.join(origin)
 	}
@@ -101,6 +101,7 @@ func (r *ring) join(s tlschange.Settings) *node {
 	n := &node{name: fmt.Sprint("n", i+1), file: s, running: s, facts: &agentv1.MigrationFacts{ManageYaml: true, Hook: true, StoreFolder: "/tls"}}
 	n.Agent = r.w.Join(r.spec.Cluster, n.name)
 	n.Instance.HostId, n.Instance.Rack = fmt.Sprintf("00000000-0000-0000-0000-%012x", i+1), fmt.Sprint("r", i%3+1)
+	n.place = topology.Place{Datacenter: n.Instance.Datacenter, Rack: n.Instance.Rack}
 	r.nodes = append(r.nodes, n)
 	return n
 }
@@ -166,14 +167,14 @@ func (r *ring) check(n *node, t *agentv1.Target) {
 	for i := range len(r.nodes) + r.strangers {
 		m := member(i)
 		m.Up = i >= len(r.nodes) || !r.nodes[i].down && !r.nodes[i].cutOff
-		if i < len(r.nodes) && r.keyspaces != nil {
+		if i < len(r.nodes) {
 			m.Datacenter, m.Rack = r.nodes[i].place.Datacenter, r.nodes[i].place.Rack
 		}
 		if i >= len(r.nodes) || !r.nodes[i].ownsNoToken {
 			n.Instance.Ring.Members = append(n.Instance.Ring.Members, m)
 		}
 	}
-	n.Instance.Health = &agentv1.HealthFacts{Time: now, Look: t.Look, Placement: r.placement, Keyspaces: keyspacesOf(r.keyspaces),
+	n.Instance.Health = &agentv1.HealthFacts{Time: now, Look: t.Look, Keyspaces: keyspacesOf(r.keyspaces),
 		Works: n.works, Hints: &agentv1.Hints{}}
 	for _, i := range n.hintsFor {
 		n.Instance.Health.Hints.HostIds = append(n.Instance.Health.Hints.HostIds, member(i).HostId)

@@ -93,7 +93,7 @@ func TestEachDatacenterHasItsOwnCanary(t *testing.T) {
 		n.Instance.Datacenter, n.Instance.Rack = fmt.Sprint("dc", 1+i/2), "r1"
 	}
 	r.nodes[2].clients, r.nodes[3].clients, r.spec.Quiet = sessions("anonymous", 1), sessions("anonymous", 1), time.Minute
-	r.turn()
+	r.relist()
 	r.start()
 	r.answer()
 	r.until("watching the clients")

@@ -29,6 +29,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/metrics"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -267,7 +268,7 @@ func (r *storedRing) answerHealthRequest(n *storedNode, target *agentv1.Target) 
 	for _, member := range r.nodes {
 		instance.Ring.Members = append(instance.Ring.Members, r.ringMember(member))
 	}
-	instance.Health = &agentv1.HealthFacts{Time: now, Look: target.Look, Placement: &agentv1.Placement{Replicas: 2}}
+	instance.Health = &agentv1.HealthFacts{Time: now, Look: target.Look, Keyspaces: r.keyspaces(instance.Datacenter), Hints: &agentv1.Hints{}}
 	instance.Clients = &agentv1.ClientFacts{Time: now}
 
 	links := &agentv1.LinkCheck{Look: target.Look, Encrypted: 4, Watches: target.Migration.GetWatch()}
@@ -288,5 +289,16 @@ func (r *storedRing) ringMember(n *storedNode) *agentv1.RingMember {
 	address, err := netip.ParseAddr(instance.ListenAddress)
 	r.must("parse the address of "+n.name, err)
 
-	return &agentv1.RingMember{HostId: id, Address: address.AsSlice(), Up: true, State: agentv1.RingState_RING_STATE_NORMAL}
+	return &agentv1.RingMember{HostId: id, Address: address.AsSlice(), Up: true, State: agentv1.RingState_RING_STATE_NORMAL,
+		Datacenter: instance.Datacenter, Rack: instance.Rack}
+}
+
+// keyspaces has three replicas of the data and of the roles, or one on each node of a smaller ring.
+func (r *storedRing) keyspaces(datacenter string) *agentv1.Keyspaces {
+	list := &agentv1.Keyspaces{}
+	for _, name := range []string{"shop", topology.AuthKeyspace} {
+		list.Groups = append(list.Groups, &agentv1.KeyspaceGroup{Names: []string{name}, Strategy: topology.NetworkTopology,
+			Factors: []*agentv1.ReplicationFactor{{Datacenter: datacenter, Replicas: uint32(min(len(r.nodes), 3))}}})
+	}
+	return list
 }

@@ -219,7 +219,7 @@ func (h *host) Netstats(ctx context.Context) (string, error) {
 
 // survey is what is read over CQL: three replicas of all, each in a rack of its own, nothing under way, and the clients.
 func (h *host) survey(ctx context.Context, f *agentv1.HealthFacts, c *agentv1.ClientFacts) error {
-	f.Source, f.Placement, f.Keyspaces = "cql", &agentv1.Placement{Replicas: 3}, h.ring.keyspaces()
+	f.Source, f.Keyspaces = "cql", h.ring.keyspaces()
 	c.Seen, c.Encrypted = h.clients(), uint32(2*h.spec.Clients)
 	h.mu.Lock()
 	c.LeafSha256 = bytes.Clone(h.served[:])

@@ -224,7 +224,7 @@ func (w *world) checkHealth(h *host) health {
 
 	out.ring, out.facts.Works, out.facts.Hints = w.viewOf(h), w.worksOf(h), w.hintsOf(h)
 	if !w.hasLogin(h) {
-		out.facts.Placement, out.facts.Keyspaces, out.listed, out.clients.Unseen = nil, nil, nil, "the agent has no login"
+		out.facts.Keyspaces, out.listed, out.clients.Unseen = nil, nil, "the agent has no login"
 	}
 
 	for _, c := range out.listed {
