@@ -182,10 +182,7 @@ func (k *Keeper) fail(err error) error {
 	now, cause := k.o.Clock.Now(), fault.From(err)
 	k.next = now.Add(max(requestBackoff.Jittered(k.tries, k.o.Jitter()), cause.RetryAfter))
 	k.tries++
-	if cause.Reason == "rpc-refused" { // the controller does not know this call
-		cause = fault.New(fault.Unavailable, "old-controller", "the controller is of a release that lends no logins").
-			Do("update the controllers, or set cql.username and cql.password in agent.yaml")
-	}
+
 	k.failed = fault.New(fault.Unavailable, Missing, "the controllers give no login for Cassandra: %s", cause.Message).
 		Do("%s", cause.Remedy)
 	if said := connection.Kind(cause); said != k.said {

@@ -12,8 +12,6 @@ import (
 
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -157,14 +155,6 @@ func TestALoginThatCassandraRefusesIsReplacedAndReturned(t *testing.T) {
 	}
 	if _, _, err := k.Login(t.Context()); !fault.HasReason(err, Missing) {
 		t.Errorf("the refused login is used again: %v", err)
-	}
-}
-
-func TestAControllerOfAnOldReleaseIsNamed(t *testing.T) {
-	k, l, _ := newKeeper()
-	l.down = status.Error(codes.Unimplemented, "unknown method LeaseLogin for service csm.agent.v1.AgentService")
-	if _, _, err := k.Login(t.Context()); !strings.Contains(fmt.Sprint(err), "the controller is of a release that lends no logins") {
-		t.Error(err)
 	}
 }
 

@@ -35,7 +35,7 @@ func (n *Node) anchorsOf(s *cassandra.Store) ([]*x509.Certificate, error) {
 
 	switch {
 	case len(peers) == 0:
-		return nil, fault.New(fault.Stale, "no-target", "the controller sent no peer CA").Do("upgrade the controllers")
+		return nil, fault.New(fault.Stale, "no-target", "the controller sent no peer CA")
 	case s.PeerTrust() == tlschange.OnlyPeerCA:
 		return peers, nil
 	}

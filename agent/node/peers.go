@@ -33,7 +33,7 @@ func (n *Node) peers(ctx context.Context, inst *cassandra.Instance) []cassandra.
 }
 
 // listLocalPeers asks the controllers, because Cassandra shows a peer's listen address only to a login. The last answer stays if they
-// are unreachable, or too old to know the call.
+// are unreachable.
 func (n *Node) listLocalPeers(ctx context.Context) {
 	if n.client == nil {
 		return

@@ -23,7 +23,7 @@ const (
 )
 
 // Works lists the running streams and repairs from virtual tables (4.1 and later). An error has the reason cql-no-table
-// (an older release), cql-not-granted or cql-failed. The caller must then ask nodetool, and Join its list with the repairs that
+// (Cassandra 4.0), cql-not-granted or cql-failed. The caller must then ask nodetool, and Join its list with the repairs that
 // Works may return beside the error.
 func Works(ctx context.Context, r Reader) ([]*agentv1.Work, error) {
 	streams, streamsErr := readWorks(ctx, r, "system_views.streaming", "operation, status, peers", streamWork)

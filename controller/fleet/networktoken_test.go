@@ -76,7 +76,7 @@ func TestARefusedHostLeavesNoNode(t *testing.T) {
 		{"token-cluster", func(s *joining.JoinSpec, _ string) { s.Cluster = "other" }},
 		{"wrong-ring", func(s *joining.JoinSpec, _ string) { s.Instance.ClusterName = "other" }},
 		{"key-reused", func(s *joining.JoinSpec, _ string) { s.Key = keyOf("key of n1") }},
-		{"agent-too-old", func(s *joining.JoinSpec, _ string) { s.Node = "" }},
+		{"bad-name", func(s *joining.JoinSpec, _ string) { s.Node = "" }},
 		{"token-revoked", func(_ *joining.JoinSpec, token string) { _ = w.RevokeToken(ctx, token, ann) }},
 		{"token-expired", func(*joining.JoinSpec, string) { w.log.Clock.Advance(time.Hour) }},
 	} {

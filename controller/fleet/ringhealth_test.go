@@ -173,28 +173,6 @@ func TestWhatHoldsANode(t *testing.T) {
 	}
 }
 
-// An agent of the first release probes at a level that some ranges of a ring with two data centres cannot satisfy.
-func TestWhatTheStrategyCannotAnswerHoldsNobody(t *testing.T) {
-	t.Parallel()
-	w, nodes, look := threeHealthy(t)
-	told := func(all bool) {
-		id, _ := hostID(1)
-		nodes["n2"].instance.Health = &agentv1.HealthFacts{Time: timestamppb.New(w.log.Clock.Now()), Look: look,
-			Source: "cql", Probes: []*agentv1.RangeProbe{{HostId: id, Answers: []*agentv1.ProbeAnswer{
-				{Consistency: "LOCAL_QUORUM", Error: "unavailable: Cannot achieve consistency level LOCAL_QUORUM"},
-				{Consistency: "QUORUM", Ok: true}, {Consistency: "ALL", Ok: all}}}}}
-		nodes["n2"].must(nodes["n2"].connect())
-	}
-	told(true)
-	if why := w.health().Weigh(ring.Need{Look: look, Probe: true}).Holds(cluster + "/nodes/n1"); len(why) > 0 {
-		t.Errorf("every replica has answered, and: %v", why)
-	}
-	told(false)
-	if why := w.health().Weigh(ring.Need{Look: look}).Holds(cluster + "/nodes/n1"); !slices.Equal(codesOf(why), []string{"quorum-failed"}) {
-		t.Errorf("a replica has not answered: %v", why)
-	}
-}
-
 func TestWhoIsDownAndBorneNeedNotTell(t *testing.T) {
 	t.Parallel()
 	w, nodes, _ := threeHealthy(t)

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/protocol/bounds"
 )
 
 const (
@@ -83,20 +82,14 @@ func (s *Server) SetControllers(now []*agentv1.ControllerPlace) {
 	}
 }
 
-// controllersMessage builds the message that lists the controllers, with those of the agent's region first. It shortens the list
-// to bounds.MaxUnknown, which is all that an older agent accepts for an unknown message type.
+// controllersMessage builds the message that lists the controllers, with those of the agent's region first.
 func controllersMessage(all []*agentv1.ControllerPlace, region, from string, back bool) *agentv1.SyncResponse {
 	own := func(c *agentv1.ControllerPlace) bool { return c.Region == region }
 	all = slices.Concat(slices.DeleteFunc(slices.Clone(all), func(c *agentv1.ControllerPlace) bool { return !own(c) }),
 		slices.DeleteFunc(slices.Clone(all), own))
-	for {
-		m := &agentv1.SyncResponse{Message: &agentv1.SyncResponse_Controllers{Controllers: &agentv1.Controllers{Places: all,
-			From: from, Return: back}}}
-		if proto.Size(m) <= bounds.MaxUnknown || len(all) == 0 {
-			return m
-		}
-		all = all[:len(all)-1]
-	}
+
+	list := &agentv1.Controllers{Places: all, From: from, Return: back}
+	return &agentv1.SyncResponse{Message: &agentv1.SyncResponse_Controllers{Controllers: list}}
 }
 
 // homeOf looks up the controllers of an agent's region. elsewhere is true if the region has some and here is not among

@@ -47,7 +47,7 @@ func TestAnAgentThatReturnsUnchangedCostsNoCommandAndNoTarget(t *testing.T) {
 
 	a.restart()
 	applied := w.log.Store.Applied()
-	if again := a.open(); !proto.Equal(again, target) || w.log.Store.Applied() != applied { // an earlier release names no target
+	if again := a.open(); !proto.Equal(again, target) || w.log.Store.Applied() != applied { // its hello names no target
 		t.Errorf("got %v after %d commands, want %v", again, w.log.Store.Applied()-applied, target)
 	}
 	a.restart()

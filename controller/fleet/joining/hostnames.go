@@ -68,8 +68,6 @@ func (s Scope) grant(node string, source netip.Addr, i *agentv1.InstanceFacts) (
 	case !slices.Contains(used, source.String()): // it may be the address of a proxy or of NAT
 		return names, fault.New(fault.Refused, "address-unproved", "this host connects from %s, which its cassandra.yaml does not use", source).
 			Do(ownToken)
-	case node == "":
-		return names, fault.New(fault.Refused, "agent-too-old", "this agent is too old for a token of a network").Do("upgrade it, or " + ownToken)
 	}
 	if err := resource.CheckID("node", node); err != nil {
 		return names, err

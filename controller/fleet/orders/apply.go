@@ -268,7 +268,7 @@ func (n Need) checkServed(leaf []byte) error {
 	switch {
 	case isOfCSM && hasLeftCSM:
 		return fault.New(fault.Refused, "signed-elsewhere", "%s signs for this store, and CSM does not stand in for it",
-			resource.Last(n.Settings.Authority)).Do("see `csm ca orders %s`; an older agent must be updated", resource.Last(n.Settings.Authority))
+			resource.Last(n.Settings.Authority)).Do("see `csm ca orders %s`", resource.Last(n.Settings.Authority))
 	case !isOfCSM && !isNext:
 		return errOutdated()
 	}

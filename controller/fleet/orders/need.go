@@ -35,8 +35,6 @@ type storeView struct {
 	// hasOwnLeaf is true if CSM has installed a leaf. raised is the generation of a renewal that an operator waits for, or 0.
 	hasOwnLeaf bool
 	raised     uint64
-	// takesSubject is false for an agent that puts only a common name into a request.
-	takesSubject bool
 	// orders holds the store's orders, oldest first.
 	orders []Order
 }
@@ -53,8 +51,8 @@ type Need struct {
 	Current, Open, Install *Order
 	// OwnLeaf is true while the store has not left CSM's own CA.
 	OwnLeaf bool
-	// Obstacle says why the store cannot order, or is zero.
-	Obstacle Obstacle
+	// IsBlocked is true if the store cannot order, because its node has no name that the signer accepts.
+	IsBlocked bool
 }
 
 // Applies reports whether another CA signs for the store.
@@ -75,7 +73,7 @@ func decide(v storeView, now time.Time) (n Need) {
 	n.Settings, n.Names, n.OwnLeaf = v.settings, v.names, n.Current == nil && v.hasOwnLeaf
 	ticket := sha256.Sum256(fmt.Appendf(nil, "%d %s %s %q %s%s", v.choice.Revision, latest.Name, v.settings.Authority, v.names.All(),
 		v.settings.KeyAlgorithm, v.settings.Subject))
-	n.Ticket, n.Obstacle = hex.EncodeToString(ticket[:16]), findObstacle(v.settings, v.names, v.takesSubject)
+	n.Ticket, n.IsBlocked = hex.EncodeToString(ticket[:16]), v.names.Empty()
 
 	isUsable := func(o *Order) bool {
 		return o != nil && o.State == Issued && !o.IsRevoked() && o.NotAfter.Sub(now) > minUsable
@@ -133,7 +131,6 @@ func readStore(ctx context.Context, q state.Querier, choice Choice, node, store 
 	}
 
 	v.choice, v.isSeparate = choice, hasPeerCA || store == "client"
-	v.takesSubject = facts.OtherCa != nil
 	if len(facts.OtherCa.GetRootSha256()) > 0 { // a restore may have lost its order, and CSM must not take that CA's place
 		v.hasOwnLeaf = false
 	}
@@ -225,7 +222,7 @@ func (n Need) signing() (*agentv1.Signing, error) {
 	if g.Subject, err = n.Settings.EncodeSubject(names); err != nil {
 		return nil, err
 	}
-	if !n.OrderAt.IsZero() && n.Obstacle == NoObstacle {
+	if !n.OrderAt.IsZero() && !n.IsBlocked {
 		g.OrderAt = timestamppb.New(n.OrderAt)
 	}
 	if n.Open != nil && n.Open.State != Stopped {

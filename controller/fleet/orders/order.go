@@ -147,7 +147,7 @@ func AwaitedBy(ctx context.Context, q state.Querier, store string, now time.Time
 	}
 
 	need, err := ReadNeed(ctx, q, resource.Parent(store), resource.Last(store), now)
-	if need.Obstacle == NoObstacle {
+	if !need.IsBlocked {
 		return "", err
 	}
 	return resource.Last(need.Settings.Authority), err

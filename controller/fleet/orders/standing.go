@@ -76,7 +76,7 @@ func (s *Standing) noteChain(ctx context.Context, q state.Querier, o Order, know
 
 // noteBlocked adds a node if it cannot order, or only for a gateway's name. column holds its names as the table of nodes does.
 func (s *Standing) noteBlocked(ctx context.Context, q state.Querier, settings Settings, node, column string, f *agentv1.StoreFacts) error {
-	if !settings.DNSOnly && settings.Subject == "" {
+	if !settings.DNSOnly {
 		return nil
 	}
 
@@ -84,8 +84,8 @@ func (s *Standing) noteBlocked(ctx context.Context, q state.Querier, settings Se
 	if err != nil {
 		return fmt.Errorf("read the names of %s: %w", node, err)
 	}
-	if obstacle := findObstacle(settings, names, f.OtherCa != nil); obstacle != NoObstacle {
-		s.Blocked = append(s.Blocked, Blocked{Node: node, Store: f.Store, Obstacle: obstacle})
+	if names.Empty() {
+		s.Blocked = append(s.Blocked, Blocked{Node: node, Store: f.Store})
 		return nil
 	}
 
@@ -93,7 +93,7 @@ func (s *Standing) noteBlocked(ctx context.Context, q state.Querier, settings Se
 	if err != nil {
 		return fmt.Errorf("read the names of %s: %w", node, err)
 	}
-	if settings.DNSOnly && len(own.DNS) == 0 {
+	if len(own.DNS) == 0 {
 		s.Nameless = append(s.Nameless, node)
 	}
 	return nil
@@ -109,7 +109,7 @@ func ReadBlocked(ctx context.Context, q state.Querier, cluster string) ([]Blocke
 	if err != nil {
 		return nil, err
 	}
-	if !settings.DNSOnly && settings.Subject == "" {
+	if !settings.DNSOnly {
 		return nil, nil
 	}
 

@@ -229,10 +229,7 @@ func (n Node) lacks(name string) bool {
 
 // canTry recognises an agent that knows the extras by a door that came with them.
 func (n Node) canTry(name string) bool {
-	if slices.Contains(extras, name) && n.door(tlschange.Endpoints) == nil {
-		return false
-	}
-	return n.Facts.GetProofs() != nil
+	return !slices.Contains(extras, name) || n.door(tlschange.Endpoints) != nil
 }
 
 // whyUntested returns "" if a recent attempt has a result.

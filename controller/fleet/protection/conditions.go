@@ -193,10 +193,6 @@ func (n Node) untested(required []string, now time.Time) []health.Condition {
 	if !n.Connected || !n.Running {
 		return nil
 	}
-	if n.Facts.GetProofs() == nil {
-		return []health.Condition{protectionUntested.On(n.Name, "the agent is too old to try the protections, so CSM checks only the settings").
-			Do("upgrade the agent")}
-	}
 
 	for _, r := range rules {
 		if why := n.whyUntested(r.Name, now); why != "" && n.proof(r.Name) != nil && slices.Contains(required, r.Name) && !n.lacks(r.Needs) {

@@ -54,10 +54,10 @@ func TestEachDifferenceIsNamedWithItsRemedy(t *testing.T) {
 		"a file that does not parse": {func(_ *Cluster, n *Node) { n.Facts.File = nil }, []string{"warning the agent cannot read"}},
 		"the default password on two nodes": {func(c *Cluster, n *Node) { n.lose("no-default-password"); c.Nodes[2].lose("no-default-password") },
 			[]string{"error n2 accepts the default password"}},
-		"an older agent": {func(_ *Cluster, n *Node) {
+		"settings without an attempt": {func(_ *Cluster, n *Node) {
 			n.Facts.Proofs, n.Facts.Guard, n.Facts.Running.ClientOptional = nil, nil, true
 		},
-			[]string{"error n2 accepts clients in plaintext;", "info the agent is too old"}},
+			[]string{"error n2 accepts clients in plaintext;"}},
 		"the file of a stopped node": {func(_ *Cluster, n *Node) { n.Running, n.Facts.File.Authenticator = false, "" },
 			[]string{"error cassandra.yaml would weaken n2 at its next start: authenticator must be PasswordAuthenticator; `csm protection repair"}},
 		"the old cassandra-env.sh": {func(c *Cluster, _ *Node) { c.Declared.Model.JVM.GuardJMX, c.Nodes = true, c.Nodes[1:2] },

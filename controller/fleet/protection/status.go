@@ -177,8 +177,7 @@ func (c Cluster) oldestAttempt(ruleIndex int) (oldest time.Time, untested string
 
 // owesProofs reports whether an agent has yet to answer a request. Its first answer may be about the previous list.
 func (n Node) owesProofs(required []string, request uint64) bool {
-	answer := n.Facts.GetProofs()
-	if !n.Connected || !n.Running || answer == nil || len(required) == 0 || request == 0 {
+	if !n.Connected || !n.Running || len(required) == 0 || request == 0 {
 		return false
 	}
 
@@ -186,7 +185,7 @@ func (n Node) owesProofs(required []string, request uint64) bool {
 		isBound := slices.Contains(required, r.Name) && !n.isExempt(r.Name)
 		return r.Proof != "" && isBound && n.canTry(r.Name) && n.proof(r.Name) == nil
 	}
-	return answer.Prove < request || slices.ContainsFunc(rules, isMissing)
+	return n.Facts.GetProofs().GetProve() < request || slices.ContainsFunc(rules, isMissing)
 }
 
 // whyNoRepair returns "" if nothing is known to keep the agent from repairing its file.
@@ -196,8 +195,6 @@ func (n Node) whyNoRepair() string {
 		return "its agent is not connected"
 	case !n.Facts.GetManageYaml():
 		return "its agent may not edit cassandra.yaml"
-	case n.Facts.GetProofs() == nil && n.Facts.GetGuard() == nil:
-		return "its agent is too old"
 	}
 	return n.Facts.GetGuard().GetProblem()
 }

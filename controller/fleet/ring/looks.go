@@ -4,12 +4,10 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -71,7 +69,7 @@ CREATE TABLE clients_looked (
 // facts that are stored with the node.
 func EncodeHealth(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) (err error) {
 	if i.GetHealth() != nil {
-		if c.Health, err = (proto.MarshalOptions{Deterministic: true}).Marshal(dropUnsatisfiable(i.Health)); err != nil {
+		if c.Health, err = (proto.MarshalOptions{Deterministic: true}).Marshal(i.Health); err != nil {
 			return fault.Wrap(err, fault.Invalid, "bad-facts", "the health of the ring cannot be encoded")
 		}
 	}
@@ -81,23 +79,6 @@ func EncodeHealth(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) (err err
 		}
 	}
 	return nil
-}
-
-// dropUnsatisfiable drops the probe results that say nothing about the ring's health. If every replica of a range answered at
-// level ALL, then "unavailable" at a lower level comes from the replication strategy. For example, some ranges of a
-// SimpleStrategy table across data centres can never satisfy LOCAL_QUORUM.
-//
-// The filter runs before the command is proposed, so that controllers of both releases apply the same data.
-func dropUnsatisfiable(h *agentv1.HealthFacts) *agentv1.HealthFacts {
-	out := proto.CloneOf(h)
-	for _, p := range out.Probes {
-		if slices.ContainsFunc(p.Answers, func(a *agentv1.ProbeAnswer) bool { return a.Ok && a.Consistency == "ALL" }) {
-			p.Answers = slices.DeleteFunc(p.Answers, func(a *agentv1.ProbeAnswer) bool {
-				return !a.Ok && older.LacksReplicas(a.Error)
-			})
-		}
-	}
-	return out
 }
 
 // ReportHealth stores a node's health report if it has changed. An identical report keeps the earlier timestamp. ownLook is the

@@ -2,7 +2,6 @@ package ring
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -110,14 +109,6 @@ func TestARepeatedHealthReportIsNotNew(t *testing.T) {
 	r.report('a', facts)
 	expect(t, "its time", r.member('a').Seen.Unix(), first.Unix())
 	expect(t, "it has a time", first.IsZero(), false)
-}
-
-func TestOnlyAnImpossibleLevelIsDroppedFromAProbe(t *testing.T) {
-	kept := dropUnsatisfiable(&agentv1.HealthFacts{Probes: []*agentv1.RangeProbe{{Answers: []*agentv1.ProbeAnswer{
-		{Consistency: "ALL", Ok: true}, {Consistency: "LOCAL_QUORUM", Error: "unavailable"}, {Consistency: "QUORUM", Error: "timeout"},
-		{Consistency: "ONE", Ok: true, Error: "unavailable at first"}}}}})
-
-	expect(t, "answers", fmt.Sprint(ProbeOf(kept.Probes[0]).Answers), "[{ALL true } {QUORUM false timeout} {ONE true unavailable at first}]")
 }
 
 func TestAReportIsNewIfAnyOfItsPartsIs(t *testing.T) {
@@ -247,7 +238,7 @@ func TestANodeWithoutALeafCannotTellNewConnections(t *testing.T) {
 		facts *agentv1.ClientFacts
 		want  bool
 	}{
-		{"an old agent", &agentv1.ClientFacts{}, false},
+		{"an agent that says nothing", &agentv1.ClientFacts{}, false},
 		{"an agent that says why", &agentv1.ClientFacts{FreshUnseen: "no log"}, false},
 		{"an agent with a leaf", &agentv1.ClientFacts{LeafSha256: []byte{1}}, true},
 		{"an agent that has a worse problem", &agentv1.ClientFacts{Unseen: "no login"}, true},

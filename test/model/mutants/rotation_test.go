@@ -19,7 +19,6 @@ const (
 	backFile    = "agent/install/reprove.go"
 	guardFile   = "controller/fleet/move/guard.go"
 	outsideFile = "controller/fleet/rotation/outside.go"
-	toldFile    = "controller/fleet/ring/looks.go"
 	askFile     = "agent/survey/question.go"
 	levelFile   = "agent/survey/placement.go"
 	probeFile   = "agent/survey/ring.go"
@@ -42,7 +41,6 @@ var rotationEdits = []edit{
 	{levelFile, `if s.wanted > 0 && s.all >= s.wanted/2+1 {`, `if false {`},
 	{probeFile, `if misasked(err) {`, `if false {`},
 	{probeFile, `e.Code >= 0x2000`, `e.Code >= 0x1000`},
-	{toldFile, `return a.Ok && a.Consistency == "ALL"`, `return true`},
 
 	{gateFile, `for _, d := range v.Doubts {`, `for _, d := range v.Doubts[:0] {`},
 	{gateFile, `if m.State == "normal" {`, `if true {`},

@@ -82,11 +82,6 @@ func TestANodeThatCannotOrderIsAProblemAtOnce(t *testing.T) {
 	wantProblem("csm node set-names prod/n1")
 	n.confirms("node set-names prod/n1 --dns n1.example --ip 10.0.0.1")
 	n.wantCondition("order-impossible", "")
-
-	n.agent.Store.OtherCa = nil
-	n.agent.Report()
-	n.prints(0, "ca set-signer corp --signer person --subject O=Acme")
-	wantProblem("upgrade that agent")
 }
 
 func TestASuspendedTenantsNodeGetsItsAnswer(t *testing.T) {

@@ -108,7 +108,7 @@ func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
 			resource.Last(x.Authority), problem).Do(remedy))
 	}
 	if len(x.Nameless) > 0 {
-		problem, remedy := orders.Blocked{Node: x.Nameless[0], Obstacle: orders.NoName}.Explain()
+		problem, remedy := orders.Blocked{Node: x.Nameless[0]}.Explain()
 		out = append(out, onlyGateway.On(cluster, "%d of %d nodes order only a gateway's name, so other clients that check names refuse them: %s",
 			len(x.Nameless), len(x.Nodes), problem).Do(remedy))
 	}
