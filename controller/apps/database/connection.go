@@ -152,7 +152,7 @@ func (s *Service) Disconnect(ctx context.Context, cluster, actor string) error {
 	return err
 }
 
-// UselessBundles returns the live bundles that must not keep a cluster connected: spare ones, and all if no node asks for a login or is
+// UselessBundles returns the live bundles that must not keep a cluster connected: those with a login, if no node asks for one or is
 // about to. A rollback of securing leaves those.
 func (s *Service) UselessBundles(ctx context.Context, cluster string) ([]string, error) {
 	instances, err := s.instances(ctx, cluster)
@@ -163,18 +163,15 @@ func (s *Service) UselessBundles(ctx context.Context, cluster string) ([]string,
 	if err != nil || next.Logins {
 		return nil, err
 	}
-	isOpen := len(instances) > 0 && allowsAll(instances)
+	if len(instances) == 0 || !allowsAll(instances) {
+		return nil, nil
+	}
 
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (names []string, err error) {
 		all, err := bundle.OfCluster(ctx, q, cluster)
 		for _, b := range all {
-			isSpare, err := bundle.IsSpare(ctx, q, b)
-			if err != nil {
-				return nil, err
-			}
-
 			hasLogin := slices.ContainsFunc(b.Live(), func(v bundle.Version) bool { return v.Login != LoginNone })
-			if hasLogin && (isOpen || isSpare) {
+			if hasLogin {
 				names = append(names, b.Name)
 			}
 		}

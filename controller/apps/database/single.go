@@ -30,8 +30,6 @@ type Login struct {
 	// JMXPassword is for the nodes that have the stage jmx-login. If it is empty, the role cannot log in to JMX.
 	JMXPassword string
 	MemberOf    []string
-	// Spare is as in roles.Role.
-	Spare bool
 	// Datacenter is where the application will connect.
 	Datacenter string
 	// Expires is when the leader ends the role. It is zero for no limit.
@@ -189,7 +187,6 @@ func (s *Service) Ensure(ctx context.Context, cluster string, l Login, actor str
 	if want.SealedJMX, err = s.sealJMX(ctx, cluster, l); err != nil {
 		return err
 	}
-	want.Spare = l.Spare
 	change := loginChange(want, l.Holder, l.Expires)
 	if err := s.change(ctx, cluster, actor, []*clusterv1.DatabaseRoleChange{change}, 0); err != nil {
 		return err

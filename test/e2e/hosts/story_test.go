@@ -318,6 +318,9 @@ func (s *story) renew() {
 }
 
 func (s *story) replaceRoot() {
+	if s.want.skip == "" {
+		s.run("bundle revoke shop-shop-app --reason unused --yes") // the application has its own certificate
+	}
 	s.run("ca create next --region eu")
 	s.trust("next")
 	s.run("rotation start --to next --bake 0s --except seen --reason test --wait --timeout 15m --plan " + s.planOf("rotation plan --to next"))

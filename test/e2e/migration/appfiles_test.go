@@ -131,10 +131,8 @@ func TestAnApplicationIsSetUpOnce(t *testing.T) {
 		s.run("ca", "create", "next", "--region", "eu")
 		plan, err := s.CSM(s.ctx, "rotation", "plan", "--to", "next", "-o", "json")
 		s.must(err)
-		for id, want := range map[string]bool{"shop-unused": true, "shop-medusa": false} {
-			if got := regexp.MustCompile(`bundle ` + id + ` [^"]*does not wait`).MatchString(plan); got != want {
-				t.Errorf("got the plan %s, want %s to be spare: %t", plan, id, want)
-			}
+		if !strings.Contains(plan, "bundle shop-unused") || strings.Contains(plan, "does not wait") {
+			t.Errorf("got the plan %s, want one that waits for shop-unused", plan)
 		}
 	})
 

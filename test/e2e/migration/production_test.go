@@ -189,6 +189,7 @@ func (p production) awaitMarkers(count int) {
 }
 
 func (p production) rotate(password string) {
+	p.succeeds("bundle revoke shop-shop-app --reason unused --yes") // the application has its own certificate
 	p.succeeds("ca create next --region eu")
 	p.succeeds("rotation start --to next --bake 0s --except seen --reason test --wait --timeout 5m --plan " + p.hashOf("rotation plan --to next"))
 

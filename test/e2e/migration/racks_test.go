@@ -277,6 +277,7 @@ func (r *busyRing) repairInALoop() (stop func() (passed int, failed []error)) {
 }
 
 func (r *busyRing) replaceRoot() {
+	r.run("bundle revoke shop-shop-app --reason unused --yes") // the application has its own certificate
 	r.run("ca create next --region eu")
 	next, err := r.ClientTLSFrom(r.ctx, "next")
 	r.must(err)

@@ -108,6 +108,7 @@ func (s *story) reopen(pages <-chan plainring.Page) {
 }
 
 func (s *story) replaceRoot(old *tls.Config) {
+	s.succeeds("bundle revoke shop-shop-app --reason unused --yes") // the application has its own certificate
 	s.succeeds("ca create next --region eu")
 	next := s.clientOf("next")
 

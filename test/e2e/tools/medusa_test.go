@@ -76,8 +76,9 @@ func TestTheAgentServesALaterMedusaThroughARotation(t *testing.T) {
 	first := s.medusaLogin()
 	s.run("csm ca create next --region eu")
 	s.run("csm rotation start --to next --reason test --plan " + s.hashOf(s.run("csm rotation plan --to next")))
-	s.await("reissued", "") // it waits for Medusa's bundle, but not for that of the jobs, which is spare
+	s.await("reissue", "[bundle-trust]")
 	s.run("csm app refresh etc/jobs --once --exec true")
+	s.await("reissued", "") // the agent renews Medusa's bundle
 	s.backsUp("reissued")
 	if s.medusaLogin() == first {
 		t.Errorf("after the rotation: got the login %s, want another", first)

@@ -33,7 +33,7 @@ type NewBundleBody struct {
 	Datacenter  string   `json:"datacenter,omitempty" maxLength:"128" doc:"the application's local data centre; default: the gateway's"`
 	Gateway     string   `json:"gateway,omitempty" maxLength:"63" doc:"ID of a gateway of the cluster; default: the first that fits"`
 	Validity    string   `json:"validity,omitempty" maxLength:"32" example:"30d" doc:"lifetime of each version; default: a year where CSM can end its access, else the template's"`
-	Spare       bool     `json:"spare,omitempty" doc:"until it is seen in use, renewed or allowed to renew itself, no rotation or disconnect waits for it"`
+	Spare       bool     `json:"spare,omitempty" doc:"ignored; the csm of 1.2.0 sends it"`
 	BundleOptions
 }
 
@@ -138,7 +138,6 @@ func (s *api) draftCreate(ctx context.Context, tenant string, b NewBundleBody) (
 	if err != nil {
 		return nil, err
 	}
-	o.Spare = b.Spare
 	return s.bundles.Check(ctx, o)
 }
 

@@ -62,7 +62,7 @@ func conditionsOf(b Bundle, now time.Time) (out []health.Condition) {
 		renew, command = "its agent renews it; see that log, and {}", "csm node get "+resource.Last(b.Owner)+" -c "+resource.Last(b.Cluster)
 	}
 
-	if b.newCA && !b.isSpare {
+	if b.newCA {
 		out = append(out, bundleOldCA.On(b.Name, "the bundle %s was made before the cluster %s got its present CA",
 			id, resource.Last(b.Cluster)).Fix(renew, command))
 	}

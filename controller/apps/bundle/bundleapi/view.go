@@ -45,9 +45,9 @@ type Bundle struct {
 
 	Versions []BundleVersion `json:"versions" doc:"oldest first"`
 
-	// newCA is true if the current version is older than the cluster's CA. isSpare is read only then.
-	newCA, isSpare bool
-	isOfNode       bool
+	// newCA is true if the current version is older than the cluster's CA.
+	newCA    bool
+	isOfNode bool
 }
 
 // BundleVersion is one file of a bundle.
@@ -176,11 +176,7 @@ func (w *viewer) view(ctx context.Context, b bundle.Bundle) (Bundle, error) {
 		if err != nil {
 			return out, err
 		}
-		if out.newCA = s.postdates(current); out.newCA {
-			if out.isSpare, err = bundle.IsSpare(ctx, w.q, b); err != nil {
-				return out, err
-			}
-		}
+		out.newCA = s.postdates(current)
 		out.RenewTime, out.RenewalDue = current.RenewTime, out.newCA || !w.now.Before(current.RenewTime)
 		if out.Next, err = w.adviseOnNewCA(ctx, b, s); err != nil {
 			return out, err

@@ -34,8 +34,6 @@ type Order struct {
 	CSR []byte
 	// AllowUnrevocable accepts a ring that cannot end open sessions.
 	AllowUnrevocable bool
-	// Spare is as in bundle.IsSpare.
-	Spare bool
 	// JMX gives the version a login to JMX.
 	JMX   bool
 	Actor string
@@ -168,7 +166,6 @@ func (s *Service) draftLogin(ctx context.Context, d *Draft, can database.Capabil
 			Do("change the cluster's settings, or accept this with --allow-unrevocable")
 	}
 	d.login.Holder, d.login.Owner, d.login.MemberOf = d.Name, d.Spec.Owner, d.Spec.Roles
-	d.login.Spare = d.Spare
 	if d.Spec.IsOfNode() { // the owner of a role is a person
 		d.login.Owner = ""
 	}

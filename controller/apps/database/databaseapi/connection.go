@@ -103,7 +103,7 @@ func (s api) describeDisconnect(ctx context.Context, c *rest.Call, p *plan.Plan)
 
 	useless, err := s.db.UselessBundles(ctx, clusterOf(c))
 	for _, name := range useless {
-		p.Add("the bundle %s is revoked, because it was never seen in use, or the cluster asks for no logins", resource.Last(name))
+		p.Add("the bundle %s is revoked, because the cluster asks for no logins", resource.Last(name))
 	}
 	return err
 }

@@ -44,7 +44,7 @@ type Role struct {
 	PasswordHash string `json:"passwordHash,omitempty"`
 	// SealedJMX is the password with which a bundle's role logs in to JMX, sealed with the tenant's key. It is empty if it may not.
 	SealedJMX []byte `json:"sealedJmx,omitempty"`
-	// Spare marks the role of a bundle for bundle.IsSpare, which reads it by its JSON name.
+	// Spare is set only by controllers of 1.2.0. bundle.IsSpare reads it by its JSON name.
 	Spare bool `json:"spare,omitempty"`
 	// Groups are the keys of the directory groups through which a person has the role.
 	Groups []string `json:"groups,omitempty"`

@@ -286,10 +286,6 @@ func (x *securing) giveFile(role string, stages []api.SecureStage) error {
 	if err := resource.CheckID("bundle", x.bundleID(role)); err != nil {
 		return err
 	}
-	if x.isLeftWithoutFile(role, stages) {
-		x.Say("%s gets no file, because the cluster has no logins; `csm bundle create` makes one", role)
-		return nil
-	}
 
 	has, err := x.hasFile(role)
 	if err != nil {
@@ -311,7 +307,6 @@ func (x *securing) giveFile(role string, stages []api.SecureStage) error {
 	if stateOf(stages, "logins") == "skipped" || x.files.lackLogins {
 		body.Jmx, body.AllowUnrevocable = false, true
 	}
-	body.Spare = x.isSpare(role)
 	if err := x.files.create(x.Session, body, x.fileOf(role)); err != nil {
 		return err
 	}
@@ -324,14 +319,6 @@ func (x *securing) giveFile(role string, stages []api.SecureStage) error {
 	}
 	x.sayHowToRenew(role, renews)
 	return nil
-}
-
-// isSpare reports whether the command may come from a script that knows nothing of files. A backup's sessions are too brief to be seen.
-func (x *securing) isSpare(role string) bool {
-	if x.isAttended() || slices.Contains(toolsOfJMX, role) {
-		return false
-	}
-	return !x.Cmd.Flags().Changed("self-renewal") && len(x.files.jmxApps) == 0
 }
 
 // keepFile applies the flags to an application that has its file.

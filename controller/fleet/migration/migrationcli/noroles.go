@@ -27,11 +27,6 @@ func (x *securing) unmetFlags(plan *api.SecurePlan) (out []string) {
 		out = append(out, fmt.Sprintf("--app gives %s no role and no file, because this run writes no roles and CSM cannot read them; "+
 			"use `csm db connect -c %s` and `csm bundle create`", strings.Join(x.apps, ", "), resource.Last(x.cluster)))
 	}
-	for _, role := range x.apps {
-		if x.isLeftWithoutFile(role, plan.Stages) {
-			out = append(out, role+" gets no file, because the cluster has no logins; --self-renewal or `csm bundle create` makes one")
-		}
-	}
 
 	if isUnconnected || x.files.lackLogins {
 		for _, name := range []string{"grant", "jmx-app", "new-superuser", "superuser", "password-file"} {
@@ -58,11 +53,6 @@ func (x *securing) warnOfFlags(plan *api.SecurePlan) {
 	for _, text := range x.unmetFlags(plan) {
 		x.Say("warning: %s", text)
 	}
-}
-
-// isLeftWithoutFile spares a script a file of which CSM could not tell whether it is in use.
-func (x *securing) isLeftWithoutFile(role string, stages []api.SecureStage) bool {
-	return stateOf(stages, "logins") == "skipped" && !x.files.keepsLogins && x.isSpare(role)
 }
 
 // resumeWithoutRoles learns from the plan what the migration does not store.

@@ -165,9 +165,7 @@ func (x *securing) details(p api.MigrationPlan) *lines {
 }
 
 func (x *securing) addFiles(out *lines, plan *api.SecurePlan) {
-	getsFile := func(role string) bool {
-		return (role != medusa || x.files.forMedusa) && !x.isLeftWithoutFile(role, plan.Stages)
-	}
+	getsFile := func(role string) bool { return role != medusa || x.files.forMedusa }
 	if !slices.ContainsFunc(x.apps, getsFile) {
 		return
 	}
