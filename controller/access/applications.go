@@ -31,8 +31,9 @@ type Application struct {
 	AllowNodeNames bool
 }
 
-// Provisional is the description of an application that securing has registered. Scripts register theirs afterwards, and must not fail.
-const Provisional = "Registered when its cluster was secured"
+// RegisteredBySecuring is the description of an application that securing has registered. It shows that the role of the same name
+// was made for the application. It is stored, so it must not change.
+const RegisteredBySecuring = "Registered when its cluster was secured"
 
 // ApplicationName returns the full name of an application.
 func ApplicationName(tenant, id string) string {

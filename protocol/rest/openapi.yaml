@@ -10731,7 +10731,7 @@ components:
             - array
             - "null"
         provisional:
-          description: a later request to create this ID replaces it, unless its description has changed
+          description: securing registers it, for the role of the same name; sets the description
           type: boolean
         selfRenewal:
           description: its bundles and certificates may renew themselves; default true, and an update without it keeps the value
@@ -10810,7 +10810,7 @@ components:
             - array
             - "null"
         spare:
-          description: until it is seen in use, renewed or allowed to renew itself, no rotation or disconnect waits for it
+          description: ignored; the csm of 1.2.0 sends it
           type: boolean
         validity:
           description: 'lifetime of each version; default: a year where CSM can end its access, else the template''s'

@@ -37,7 +37,7 @@ type ApplicationBody struct {
 // NewApplicationBody registers an application.
 type NewApplicationBody struct {
 	ID          string `json:"id" maxLength:"63" example:"orders" doc:"last segment of its name; also allowed as a common name"`
-	Provisional bool   `json:"provisional,omitempty" doc:"a later request to create this ID replaces it, unless its description has changed"`
+	Provisional bool   `json:"provisional,omitempty" doc:"securing registers it, for the role of the same name; sets the description"`
 	ApplicationBody
 }
 
@@ -149,25 +149,36 @@ func (s *api) createApplication(ctx context.Context, in *struct {
 		body.URIs = []string{identity.ApplicationID(s.TrustDomain, in.Tenant, in.Body.ID).String()}
 	}
 
-	name := access.ApplicationName(in.Tenant, in.Body.ID)
 	if in.Body.Provisional {
-		body.Description = access.Provisional
-		return s.setApplication(ctx, name, 0, body)
+		body.Description = access.RegisteredBySecuring
 	}
 
+	name := access.ApplicationName(in.Tenant, in.Body.ID)
 	old, err := s.application(ctx, name)
 	if err != nil && !fault.Is(err, fault.NotFound) {
 		return nil, err
 	}
-	if old.Description != access.Provisional {
-		return s.setApplication(ctx, name, 0, body)
+	if body.repeatsSecuring(old) {
+		return &rest.One[Application]{ETag: rest.Etag(old.Revision), Body: applicationOf(old)}, nil
+	}
+	return s.setApplication(ctx, name, 0, body)
+}
+
+// repeatsSecuring reports whether securing has already registered the application that b asks for.
+func (b ApplicationBody) repeatsSecuring(old access.Application) bool {
+	if old.Description != access.RegisteredBySecuring {
+		return false
 	}
 
-	if err := rest.Authorize(ctx, "application:update", name); err != nil { // its owners get the bundles that it has
-		return nil, err
-	}
-	body.SelfRenewal = cmp.Or(body.SelfRenewal, &old.SelfRenewal)
-	return s.setApplication(ctx, name, old.Revision, body)
+	return cmp.Or(b.Description, old.Description) == old.Description &&
+		*cmp.Or(b.SelfRenewal, &old.SelfRenewal) == old.SelfRenewal &&
+		*cmp.Or(b.AllowNodeNames, new(false)) == old.AllowNodeNames &&
+		b.Authority == old.Authority &&
+		slices.Equal(b.Owners, old.Owners) &&
+		slices.Equal(b.DNS, old.DNS) &&
+		slices.Equal(b.IPs, old.IPs) &&
+		slices.Equal(b.URIs, old.URIs) &&
+		slices.Equal(b.Templates, old.Templates)
 }
 
 func (s *api) updateApplication(ctx context.Context, in *struct {

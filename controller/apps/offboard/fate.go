@@ -52,7 +52,7 @@ func fateOf(app access.Application, r role, all []role, bundles []bundle.Bundle)
 
 	// Securing also takes over the logins that a ring already had, so owning such a role proves nothing.
 	isUsed := slices.ContainsFunc(bundles, func(b bundle.Bundle) bool { return b.Application == app.Name && slices.Contains(b.Roles, r.Name) })
-	if r.FromSecuring && !isUsed && !hasItsIdentity && app.Description != access.Provisional {
+	if r.FromSecuring && !isUsed && !hasItsIdentity && app.Description != access.RegisteredBySecuring {
 		return foreign, ""
 	}
 

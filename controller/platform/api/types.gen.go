@@ -2640,7 +2640,7 @@ type NewApplicationBody struct {
 	ID             string   `json:"id"`           // last segment of its name; also allowed as a common name
 	IPs            []string `json:"ips,omitzero"`
 	Owners         []string `json:"owners,omitzero"`      // subjects; each also needs the role developer
-	Provisional    bool     `json:"provisional,omitzero"` // a later request to create this ID replaces it, unless its description has changed
+	Provisional    bool     `json:"provisional,omitzero"` // securing registers it, for the role of the same name; sets the description
 	SelfRenewal    *bool    `json:"selfRenewal,omitzero"` // its bundles and certificates may renew themselves; default true, and an update without it keeps the value
 	Templates      []string `json:"templates,omitzero"`   // the only templates that the owners may use; any if empty
 	URIs           []string `json:"uris,omitzero"`        // a new application without any gets its SPIFFE ID
@@ -2658,7 +2658,7 @@ type NewBundleBody struct {
 	Keyspace         string   `json:"keyspace,omitzero"`   // the default keyspace of cqlsh and of direct connections
 	Owner            string   `json:"owner,omitzero"`      // the subject that answers for it in access reviews; default: an owner of the application, or else the caller
 	Roles            []string `json:"roles,omitzero"`      // database roles; default: the one named after the application. Others need bundle:grant
-	Spare            bool     `json:"spare,omitzero"`      // until it is seen in use, renewed or allowed to renew itself, no rotation or disconnect waits for it
+	Spare            bool     `json:"spare,omitzero"`      // ignored; the csm of 1.2.0 sends it
 	Validity         string   `json:"validity,omitzero"`   // lifetime of each version; default: a year where CSM can end its access, else the template's
 }
 

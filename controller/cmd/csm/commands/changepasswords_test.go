@@ -64,11 +64,22 @@ func TestARefusedChangeOfPasswordsLeavesNoFile(t *testing.T) {
 	f.wantFiles(1)
 }
 
-func TestAScriptRegistersAnApplicationThatSecuringHasRegistered(t *testing.T) {
+func TestCreatingAnApplicationNeverReplacesOneThatSecuringHasRegistered(t *testing.T) {
 	t.Parallel()
-	f := newPasswordFolder(t)
-	f.exits(0, f.runIn(t.Context(), "api", "POST", "/v1/tenants/default/applications", "-d", `{"id": "shop", "provisional": true}`))
+	u := newUser(t)
+	u.prints(0, `api POST /v1/tenants/default/applications -d {"id":"shop","provisional":true,"selfRenewal":false}`)
+	applied := u.w.Log.Store.Applied()
 
-	f.exits(0, f.runIn(t.Context(), "app", "create", "shop"))
-	f.says(3, f.runIn(t.Context(), "app", "create", "shop"), "exists")
+	u.prints(0, "app create shop -o json", "Registered when its cluster was secured", `"selfRenewal": false`)
+	if got := u.w.Log.Store.Applied(); got != applied {
+		t.Errorf("after an equal request: got the index %d, want %d", got, applied)
+	}
+
+	for _, flag := range []string{"--owner group:corp/shop", "--dns shop.example", "--ip 10.0.0.1", "--uri spiffe://example/shop",
+		"--ca internal", "--template server", "--description mine", "--self-renewal", "--allow-node-names"} {
+		u.prints(3, "app create shop "+flag, "already exists", "update it")
+	}
+
+	u.prints(0, "app update shop --dns shop.example")
+	u.prints(3, "app create shop", "already exists")
 }
