@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -134,6 +135,26 @@ func TestATenantNeitherReleasesTheSystemsHoldNorShredsWhileSuspended(t *testing.
 	f.post(f.Ada, holds+"/court:release", why, "")
 	f.post(f.Ada, tenant+":resume", why, "")
 	f.post(f.officer, holds+"/own:release", why, "")
+}
+
+func TestAStoredFreezeWithoutALevelHasThatOfItsActor(t *testing.T) {
+	f := newFixture(t)
+	f.post(f.Ada, cluster+":freeze", why, "")
+	f.Tamper(`DELETE FROM restriction_levels`)
+
+	n, err := f.Fleet.GetNode(t.Context(), node)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _, err = f.Fleet.Claim(t.Context(), f.agent.UID, &agentv1.ClaimMoveRequest{Node: node, Incarnation: f.agent.Incarnation,
+		Store: "node", Generation: n.Stores[0].Generation, Kind: agentv1.MoveKind_MOVE_KIND_FIRST, RequestId: "first"})
+	if !fault.HasReason(err, "frozen") {
+		t.Errorf("a claim under the freeze: got %v, want the reason frozen", err)
+	}
+	f.post(f.admin, cluster+":unfreeze", why, above)
+
+	f.post(f.Ada, cluster+":unfreeze", why, "")
+	f.agent.Install()
 }
 
 func TestASecurityOfficerDisablesAUser(t *testing.T) {

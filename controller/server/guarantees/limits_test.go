@@ -1,12 +1,10 @@
 package guarantees
 
 import (
-	"database/sql"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
@@ -65,32 +63,16 @@ func TestEveryCreatableCollectionHasALimit(t *testing.T) {
 		rows, cached := cachedRows[op.ID]
 		if cached {
 			first = limit - 10
-			f.exec(`WITH RECURSIVE n(i) AS (SELECT 3 UNION ALL SELECT i+1 FROM n WHERE i+1 < ?) INSERT INTO `+rows+` FROM n`, first)
+			f.world.Tamper(`WITH RECURSIVE n(i) AS (SELECT 3 UNION ALL SELECT i+1 FROM n WHERE i+1 < ?) INSERT INTO `+rows+` FROM n`, first)
 		}
 		for n := first; n <= limit+1 && r.ok(); n++ {
 			r = f.call(op, n, nil)
 		}
 		if cached {
-			f.exec(deleteFillers)
+			f.world.Tamper(deleteFillers)
 		}
 		if reason, _ := r.reason().(string); r.ok() || r.status != 429 && !strings.HasPrefix(reason, "too-many") {
 			t.Errorf("%s beyond its limit of %d: %d %.300s", op.ID, limit, r.status, r.text)
 		}
-	}
-}
-
-// exec changes the state without an entry in the log.
-func (f *fixture) exec(statement string, args ...any) {
-	files, err := state.Select(f.Context(), f.world.Log.Store, state.Text, `SELECT file FROM pragma_database_list WHERE name = 'main'`)
-	if err != nil {
-		f.Fatal(err)
-	}
-	db, err := sql.Open("sqlite", files[0]+"?_pragma=busy_timeout(10000)")
-	if err != nil {
-		f.Fatal(err)
-	}
-	defer db.Close()
-	if _, err := db.Exec(statement, args...); err != nil {
-		f.Fatal(err)
 	}
 }

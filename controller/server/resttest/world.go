@@ -8,6 +8,7 @@ import (
 	"crypto"
 	"crypto/rand"
 	"crypto/tls"
+	"database/sql"
 	"encoding/base64"
 	"log/slog"
 	"net/http"
@@ -30,6 +31,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
@@ -237,6 +239,19 @@ func (w *World) Pass(d time.Duration) {
 	w.renewOwn()
 }
 
+// Tamper changes the state without an entry in the log, for rows that no command writes.
+func (w *World) Tamper(statement string, args ...any) {
+	w.t.Helper()
+	files, err := state.Select(w.t.Context(), w.Log.Store, state.Text, `SELECT file FROM pragma_database_list WHERE name = 'main'`)
+	w.must(err)
+	db, err := sql.Open("sqlite", files[0]+"?_pragma=busy_timeout(10000)")
+	w.must(err)
+	defer db.Close()
+
+	_, err = db.Exec(statement, args...)
+	w.must(err)
+}
+
 func (w *World) must(err error) {
 	w.t.Helper()
 	if err != nil {
@@ -291,7 +306,7 @@ func (w *World) files(name string, c tls.Certificate) (cert, key string) {
 	return cert, key
 }
 
-// Client returns an HTTPS client that presents own, or no certificate if own is nil.
+// Client returns an HTTPS client that presents own, or no certificate if own is nil. It confirms the plan of a grave change.
 func (w *World) Client(own *tls.Certificate) *http.Client {
 	v := identity.Verifier{Roots: w.Base.Identity.Roots, TrustDomain: TrustDomain,
 		Kinds: []identity.Kind{identity.Controller}, Now: w.Log.Clock.Now}
@@ -301,7 +316,7 @@ func (w *World) Client(own *tls.Certificate) *http.Client {
 	}
 	tr := &http.Transport{TLSClientConfig: identity.ClientConfig(give, v), ForceAttemptHTTP2: true}
 	w.t.Cleanup(tr.CloseIdleConnections)
-	return &http.Client{Transport: tr}
+	return &http.Client{Transport: planConfirmer{tr}}
 }
 
 // CSR is a request with a fresh key, base64 of DER.

@@ -3,10 +3,12 @@
 package commands_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 )
 
 func TestACloneWithTheSameNameDoesNotEndAFailure(t *testing.T) {
@@ -66,4 +68,30 @@ func TestAnApplicationAtItsLimitOfHoldersRaisesAnAlert(t *testing.T) {
 	u.prints(0, "app holder dismiss --yes "+u.holderAt("a.pem"))
 	u.settleAlerts()
 	u.omits("notify alerts", "holder-failing")
+}
+
+func TestTheTrialOfAConversionNamesTheAccessThatItEnds(t *testing.T) {
+	t.Parallel()
+	u := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true})) // a converted state is at the floor
+	u.prints(0, "app create orders --dns orders.example --ca internal --self-renewal")
+	u.operatorWithKey("dev").requestPEM("leaver.pem")
+	u.requestPEM("leaked.pem")
+	u.requestPEM("fine.pem")
+	leaked := u.sumIn("leaked.pem")
+	for _, file := range []string{"~/leaver.pem", "~/leaked.pem", "~/fine.pem"} {
+		u.refreshes(0, file+" --force", "true")
+	}
+
+	// An old state has these two changes without their consequences: the renewal of leaked.pem, which has the same key, is valid.
+	u.confirms("user disable dev")
+	u.w.Tamper(`UPDATE certificates SET state = 'revoked', reason = 1 WHERE sha256 = x'` + leaked + `'`)
+
+	lines, err := holder.DescribePendingEnds(t.Context(), u.w.Log.Store, u.w.Log.Clock.Now())
+	u.must(err)
+	got := strings.Join(lines, "\n")
+	u.wantText(got, "revokes: the certificate "+u.sumIn("leaked.pem")[:12],
+		"stops: any self-renewal of the certificate "+u.sumIn("leaver.pem")[:12], "user:dev requested it")
+	if fine := u.sumIn("fine.pem")[:12]; strings.Contains(got, fine) {
+		t.Errorf("got lines that name %s, want only the affected certificates:\n%s", fine, got)
+	}
 }
