@@ -65,7 +65,7 @@ func connect(s settings) (api.Methods, error) {
 		if problemOf(err).Reason != "plan-needed" {
 			return err
 		}
-		// The controller has require_plan. The user has confirmed this change in Terraform's own plan.
+		// The change is grave. The user has confirmed this change in Terraform's own plan.
 		plan, err := client.Plan(ctx, method, path, body)
 		if err != nil {
 			return err

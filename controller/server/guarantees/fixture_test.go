@@ -52,7 +52,8 @@ func (r response) items() []any { items, _ := r.body["items"].([]any); return it
 
 func newFixture(t *testing.T) *fixture {
 	t.Parallel()
-	w := resttest.New(t, func(d *rest.Deps, _ *server.Services) {
+	w := resttest.New(t, func(d *rest.Deps, s *server.Services) {
+		s.Config.RequirePlan = false // a grave request must reach its handler, also if it has no valid plan
 		d.Limits = rest.Limits{PerSecond: 1e9, Burst: 1e9}
 	})
 	chain, err := certificate.ParseAll(w.Ada.Certificate)

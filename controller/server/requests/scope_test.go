@@ -28,7 +28,7 @@ func TestBelowATenantOrClusterThatDoesNotExistNothingIsRead(t *testing.T) {
 		"/v1/tenants/-/certificates?filter=cluster%3Dprod", "/v1/system/certificates"} {
 		c.ok(200, c.get(path))
 	}
-	c.ok(201, c.do("POST", "/v1/tenants/acme/authorities", `{"id":"main"}`))
+	c.ok(201, c.do("POST", "/v1/tenants", `{"id":"acme"}`))
 	c.ok(200, c.get("/v1/tenants/acme/clusters"))
 	w.Quorum.Lose()
 	c.refused(503, "no-quorum", c.get("/v1/tenants/default/clusters/pord/nodes"))

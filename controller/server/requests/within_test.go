@@ -48,6 +48,7 @@ func hiddenThings(w *resttest.World, ada caller) {
 	ada.post(200, tenant+"/clusters/hidden:freeze", `{"reason":"hidden"}`)
 	ada.post(201, tenant+"/applications", `{"id":"hidden","dns":["hidden.example"]}`)
 	ada.post(201, tenant+"/certificates:issue", `{"authority":"internal","serverKey":"P-384","dns":["hidden.example"]}`)
+	ada.post(201, "/v1/tenants", `{"id":"hidden-t"}`)
 	ada.post(201, "/v1/tenants/hidden-t/authorities", `{"id":"hidden","regions":["eu"]}`)
 	ada.post(201, "/v1/tenants/hidden-t/clusters", `{"id":"hidden","authority":"hidden"}`)
 	ada.post(201, "/v1/tenants/hidden-t/certificates:issue", `{"authority":"hidden","csr":%q}`, w.CSR("orders.example", "hidden.example"))

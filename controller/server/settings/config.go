@@ -164,12 +164,12 @@ func DefaultConfig() Config {
 		Push:      push.DefaultConfig(),
 		Ledger:    keyspace.DefaultConfig(),
 		Backup:    backup.DefaultConfig(),
-		Tenants:   tenant.Config{CreateOnWrite: true},
 		Vault:     vault.DefaultConfig(),
 		Login:     login.DefaultConfig(),
 		Tracing:   otlp.DefaultConfig(),
 		Log:       cli.Log{Level: "info", Format: "json"},
 
+		RequirePlan:    true,
 		DiskStallLimit: consensus.DefaultStallLimit,
 		PKIMaxStateAge: revocation.DefaultMaxStateAge,
 	}

@@ -25,12 +25,12 @@ type user struct {
 }
 
 // start returns the administrator of a new system.
-func start(t *testing.T, config string, regions ...string) user {
+func start(t *testing.T, regions ...string) user {
 	hosts, err := process.Claim(120, len(regions), 9640, 9641, 9642, 9643, 9644)
 	must(t, err)
 	t.Cleanup(hosts.Release)
 	p, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: programs.Dir(t), Host: hosts.Host, Regions: regions,
-		Root: "lab", Extra: config})
+		Root: "lab"})
 	if p != nil {
 		t.Cleanup(func() {
 			if t.Failed() {
@@ -98,7 +98,7 @@ func approvalIn(out string) string {
 func TestATenantFromItsCreationToItsDeletion(t *testing.T) {
 	tier.Full(t)
 	t.Parallel()
-	admin := start(t, "tenants: {create_on_write: false}\nrequire_plan: true\n", "eu", "us", "ap")
+	admin := start(t, "eu", "us", "ap")
 	admin.run(4, "ca create main -T acme", "csm tenant create")
 	admin.run(0, "tenant create acme --max-certificates-per-day 10")
 	admin.run(0, "ca create main -T acme --region eu")

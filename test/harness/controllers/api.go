@@ -9,23 +9,28 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"strconv"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// API is a REST client with an administrator's certificate.
+// API is a REST client with an administrator's certificate. It confirms the plan of each grave change.
 type API struct {
 	Client *http.Client
 	// Pin of the system CA, for agents that join.
 	Pin   string
 	hosts []string
 	token string
+	// confirmed holds the hash of a plan by its idempotency key. A change that is done has no plan to ask for again.
+	confirmed *sync.Map
 }
 
 // WithToken returns a client that sends an API key or an access token. Controllers then ignore its certificate.
@@ -80,7 +85,7 @@ func newAPI(file string, controllers []*Controller, o Options) (*API, error) {
 	if o.From != nil {
 		transport.DialContext = o.From.DialContext
 	}
-	a := &API{Pin: identity.Pin(root), Client: &http.Client{Timeout: 20 * time.Second, Transport: transport}}
+	a := &API{Pin: identity.Pin(root), confirmed: new(sync.Map), Client: &http.Client{Timeout: 20 * time.Second, Transport: transport}}
 	for _, c := range controllers {
 		a.hosts = append(a.hosts, c.Address(9640))
 	}
@@ -132,7 +137,38 @@ func (a *API) Once(ctx context.Context, host, path, key string, in, out any) err
 	return a.send(ctx, host, http.MethodPost, path, key, in, out)
 }
 
+// maxPlans limits how often send plans a change of a resource that keeps changing.
+const maxPlans = 3
+
 func (a *API) send(ctx context.Context, host, method, path, key string, in, out any) error {
+	earlier, _ := a.confirmed.Load(key)
+	hash, _ := earlier.(string)
+	err := a.sendWithPlan(ctx, host, method, path, key, hash, in, out)
+
+	for try := 0; try < maxPlans && needsPlan(err); try++ {
+		query := "?planOnly=true"
+		if strings.Contains(path, "?") {
+			query = "&planOnly=true"
+		}
+		var plan struct{ Hash string }
+		if err := a.sendWithPlan(ctx, host, method, path+query, "", "", in, &plan); err != nil {
+			return err
+		}
+
+		if key != "" {
+			a.confirmed.Store(key, plan.Hash)
+		}
+		err = a.sendWithPlan(ctx, host, method, path, key, plan.Hash, in, out)
+	}
+	return err
+}
+
+func needsPlan(err error) bool {
+	p, ok := errors.AsType[*Problem](err)
+	return ok && (p.Reason == "plan-needed" || p.Reason == "plan-hash")
+}
+
+func (a *API) sendWithPlan(ctx context.Context, host, method, path, key, hash string, in, out any) error {
 	var body io.Reader
 	switch v := in.(type) {
 	case nil:
@@ -155,6 +191,9 @@ func (a *API) send(ctx context.Context, host, method, path, key string, in, out 
 	}
 	if key != "" {
 		req.Header.Set("Idempotency-Key", key)
+	}
+	if hash != "" {
+		req.Header.Set("CSM-Plan", hash)
 	}
 	res, err := a.Client.Do(req)
 	if err != nil {

@@ -50,7 +50,7 @@ func startController(t *testing.T) *controllers.Plane {
 	must(t, err)
 	t.Cleanup(hosts.Release)
 	plane, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: programs.Dir(t), Host: hosts.Host,
-		Regions: []string{"eu"}, Root: "lab", Extra: "require_plan: true\n"})
+		Regions: []string{"eu"}, Root: "lab"})
 	if plane != nil {
 		t.Cleanup(plane.Stop)
 	}

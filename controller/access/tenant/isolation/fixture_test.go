@@ -48,7 +48,8 @@ type response struct {
 }
 
 func newFixture(t *testing.T) *fixture {
-	w := resttest.New(t, func(d *rest.Deps, _ *server.Services) {
+	w := resttest.New(t, func(d *rest.Deps, s *server.Services) {
+		s.Config.RequirePlan = false // a missing plan must not be what stops an outsider
 		d.Limits = rest.Limits{PerSecond: 1e9, Burst: 1e9, Bookmark: time.Millisecond}
 	})
 	holder, _, _ := w.Holder("mallory", "administrator", "tenants/"+own)
@@ -62,6 +63,7 @@ func newFixture(t *testing.T) *fixture {
 	sink := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(sink.Close)
 	f.populate(own, "mine", sink.URL)
+	f.expect(201, f.admin, "/v1/tenants", map[string]any{"id": other})
 	f.populate(other, canary+"-x", sink.URL)
 	return f
 }

@@ -41,7 +41,8 @@ func TestRevokingACAIsAsGuardedAsRetiringIt(t *testing.T) {
 	sum, key := ada.caCertificate("internal", "eu-1")
 	otto.prints(3, "certificate revoke --dry-run "+sum, "issuer:retire")
 	otto.prints(3, "certificate revoke --dry-run --public-key "+key, "issuer:retire")
-	otto.prints(3, "api POST /v1/tenants/default/certificates/"+sum+":revoke -d {}", "issuer:retire")
+	revoke := "tenants/default/certificates/" + sum + ":revoke"
+	otto.prints(3, "api POST /v1/"+revoke+" -d {} --plan "+ada.planOf(revoke, "{}").Hash, "issuer:retire")
 	sam.prints(3, "certificate revoke --yes "+sum, "--plan")
 	sam.revokeCA("internal", "eu-1", "superseded")
 	ada.oneAuditEntry("--action", "issuer.revoke")

@@ -47,6 +47,7 @@ func TestOneAuthoritySignsAnotherByHandAndInOneStep(t *testing.T) {
 	u.exits(4, u.run("ca", "create", "deep", "--region", "eu", "--parent", "ca:none"))
 
 	// Another tenant, and the other signatures: directly below a hybrid root.
+	u.prints(0, "tenant create acme")
 	u.ok(u.run("ca", "create", "apart", "-T", "acme", "--region", "eu", "--parent", "ca:tenants/default/authorities/corp"))
 	if got := u.ok(u.run("ca", "get", "apart", "-T", "acme")).out; !strings.Contains(got, "ML-DSA-65") {
 		t.Errorf("the issuing CA of the other tenant: %s", got)

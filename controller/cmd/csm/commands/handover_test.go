@@ -55,7 +55,8 @@ func TestAReleaseThroughRESTGivesNoMoreAccess(t *testing.T) {
 	t.Parallel()
 	u, _ := withDatabase(t)
 	u.prints(3, `api POST /v1/tenants/default/clusters/prod:handOver -d {}`, "csm cluster release prod")
-	u.prints(0, `api POST /v1/tenants/default/clusters/prod:release -d {"reason":"moved"}`)
+	const release, why = "tenants/default/clusters/prod:release", `{"reason":"moved"}`
+	u.prints(0, "api POST /v1/"+release+" -d "+why+" --plan "+u.planOf(release, why).Hash)
 
 	u.prints(3, "db grant --role support --keyspace shop", "let go")
 	u.confirms("cluster release prod --reason moved --out ~/prod.json --keep-roles")

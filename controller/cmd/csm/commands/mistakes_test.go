@@ -14,6 +14,7 @@ func TestAClusterUsesOnlyCAsOfItsTenant(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
+	u.prints(0, "tenant create acme")
 	u.ok(u.run("ca", "create", "own", "-T", "acme"))
 	for _, ca := range []string{"tenants/acme/authorities/own", "system/authorities/system"} {
 		u.wantText(u.exits(3, u.run("cluster", "create", "new", "--ca", ca)).err, "is not a CA of tenant default")

@@ -83,6 +83,7 @@ func TestTheNodesOfAnotherTenantTakeNoName(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1")
+	u.prints(0, "tenant create def")
 	u.prints(0, "ca create main -T def --region eu")
 	u.prints(0, "app create orders -T def --ip 10.0.0.1 --ca main")
 

@@ -74,13 +74,17 @@ func TestEveryClientGetsTheSamePlan(t *testing.T) {
 	}
 }
 
-func TestASettingRequiresTheHashOfGravePlans(t *testing.T) {
+func TestAGraveChangeNeedsTheHashOfItsPlanUnlessThatIsTurnedOff(t *testing.T) {
 	t.Parallel()
-	u := newUserWith(t, func(_ *rest.Deps, s *server.Services) { s.Config.RequirePlan = true })
+	u := newUser(t)
 	cluster := u.w.Cluster("prod")
 	freeze := []string{"api", "POST", "/v1/" + cluster + ":freeze", "-d", `{"reason":"x"}`}
 	u.says(3, u.run(freeze...), "hash of its plan", "planOnly")
 	u.ok(u.run(append(freeze, "--plan", u.planOf(cluster+":freeze", `{"reason":"x"}`).Hash)...))
 	u.ok(u.run("cluster", "unfreeze", "prod", "--reason", "x", "--yes"))
 	u.ok(u.byPlan("cluster", "freeze", "prod", "--reason", "x"))
+
+	lax := newUserWith(t, func(_ *rest.Deps, s *server.Services) { s.Config.RequirePlan = false })
+	lax.w.Cluster("prod")
+	lax.ok(lax.run(freeze...))
 }

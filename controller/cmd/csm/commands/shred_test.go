@@ -13,6 +13,7 @@ import (
 func TestAShreddedCAIsNotReportedAsDamage(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
+	u.prints(0, "tenant create acme")
 	u.ok(u.run("-T", "acme", "ca", "create", "soft", "--region", "eu"))
 	before := u.run("doctor")
 	plan := u.run("key", "shred", "acme", "--reason", "ended", "--dry-run")

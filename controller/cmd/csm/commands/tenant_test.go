@@ -116,9 +116,9 @@ func unzip(t *testing.T, file string) map[string]string {
 	return out
 }
 
-func TestAWriteCreatesItsTenantUnlessThatIsTurnedOff(t *testing.T) {
+func TestAWriteCreatesItsTenantOnlyIfThatIsTurnedOn(t *testing.T) {
 	t.Parallel()
-	u := newUser(t)
+	u := newUserWith(t, func(_ *rest.Deps, s *server.Services) { s.Config.Tenants.CreateOnWrite = true })
 	u.says(0, u.run("ca", "create", "main", "-T", "acme", "--dry-run"), "tenant acme does not exist and would be created")
 	u.exits(4, u.run("tenant", "get", "acme"))
 	u.says(0, u.run("ca", "create", "main", "-T", "acme"), "warning: tenant acme did not exist and was created")
@@ -128,9 +128,9 @@ func TestAWriteCreatesItsTenantUnlessThatIsTurnedOff(t *testing.T) {
 			t.Errorf("a warning without a new tenant: %s", r.err)
 		}
 	}
-	u.says(4, u.run("api", "POST", "/v1/tenants/typo:shred", "-d", `{"reason":"x"}`), "no tenant")
+	u.says(4, u.run("api", "POST", "/v1/tenants/typo:shred?planOnly=true", "-d", `{"reason":"x"}`), "no tenant")
 
-	strict := newUserWith(t, func(_ *rest.Deps, s *server.Services) { s.Config.Tenants.CreateOnWrite = false })
+	strict := newUser(t)
 	strict.says(4, strict.run("ca", "create", "main", "-T", "defualt"), `did you mean "default"`, "csm tenant create")
 	strict.says(4, strict.run("access", "grant", "viewer", "bob", "-T", "acme", "--yes"), "no tenant")
 	strict.ok(strict.run("tenant", "create", "acme"))
@@ -186,6 +186,7 @@ func TestQuotasAndTheRateLimitHoldForOneTenant(t *testing.T) {
 	u.ok(u.issueIn("default", "internal"))
 	u.says(3, u.issueIn("default", "internal"), "quota of certificates per day (1)")
 	node.Install()
+	u.prints(0, "tenant create acme")
 	u.ok(u.run("ca", "create", "main", "-T", "acme", "--region", "eu"))
 	u.ok(u.issueIn("acme", "main"))
 	u.w.Pass(24 * time.Hour)

@@ -33,6 +33,7 @@ func TestAClientWithoutABindingLearnsNothingOfASuspension(t *testing.T) {
 
 func TestOnlyItsHolderBlocksAKeyInOtherTenants(t *testing.T) {
 	w := newWorld(t)
+	w.admin("POST", "/v1/tenants", map[string]any{"id": "other"})
 	w.admin("POST", "/v1/tenants/other/authorities", map[string]any{"id": "main", "regions": []string{"eu"}})
 	c, key := w.registered(), newKey(elliptic.P384())
 	first := must(c.finalize(c.ready("a.apps.test"), key, "a.apps.test"))

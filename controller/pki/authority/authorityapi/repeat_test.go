@@ -15,6 +15,7 @@ import (
 
 type answer struct {
 	Name, Issuer, Detail string
+	Hash                 string
 	Items                []struct{ Name string }
 }
 
@@ -25,6 +26,7 @@ func TestARequestForAnIssuingCAIsCompletedByItsRepeat(t *testing.T) {
 		for lost := 1; lost <= 3; lost++ {
 			t.Run(fmt.Sprint(path, " loses answer ", lost), func(t *testing.T) {
 				w := resttest.New(t, nil)
+				var hash string
 				ask := func(method, path, body string, done bool) (out answer) {
 					t.Helper()
 					w.Log.Clock.Advance(time.Second)
@@ -34,6 +36,9 @@ func TestARequestForAnIssuingCAIsCompletedByItsRepeat(t *testing.T) {
 					}
 					r.Header.Set("Content-Type", "application/json")
 					r.Header.Set("Idempotency-Key", "the same")
+					if strings.Contains(path, ":re") {
+						r.Header.Set("CSM-Plan", hash)
+					}
 					res, err := w.Client(&w.Ada).Do(r)
 					if err != nil {
 						t.Fatal(err)
@@ -45,6 +50,9 @@ func TestARequestForAnIssuingCAIsCompletedByItsRepeat(t *testing.T) {
 					return out
 				}
 				ask(http.MethodPost, "tenants/default/authorities", `{"id":"ca","signatures":"hybrid","regions":["eu"]}`, true)
+				if path != "" {
+					hash = ask(http.MethodPost, issuers+path+"?planOnly=true", body, true).Hash
+				}
 				w.LoseAnswer(lost)
 				ask(http.MethodPost, issuers+path, body, false)
 				made := ask(http.MethodPost, issuers+path, body, true)
