@@ -22,7 +22,7 @@ type Node struct {
 	Instance *agentv1.InstanceFacts
 }
 
-// Reported returns nil if the agent is too old to report host names.
+// Reported returns nil if the agent has not read cassandra.yaml.
 func (n Node) Reported() *agentv1.HostNameFacts {
 	return n.Instance.GetMigration().GetDoors().GetHostNames()
 }

@@ -38,7 +38,7 @@ func WhyOtherName(nodes []Node, missing []Missing, isVouched bool) string {
 		switch reported, id := n.Reported(), resource.Last(n.Name); {
 		case isVouched:
 		case reported == nil:
-			return "the agent of " + id + " is too old to report the host names in cassandra.yaml; upgrade it"
+			return "the agent of " + id + " has not read the host names in cassandra.yaml; see `csm node get " + resource.Short(n.Name) + "`"
 		case reported.Truncated:
 			return "cassandra.yaml of " + id + " has more host names than its agent reports; give --add endpoints to let the agents try them"
 		case reported.UnknownSeedProvider != "":

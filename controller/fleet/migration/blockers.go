@@ -73,7 +73,8 @@ func (d *draft) rackRemedy() string {
 	case !d.hasLogins:
 		return ask + " and correct what it names, or " + leaveOut
 	case d.Secure != nil && d.needsRelays():
-		return "the agents need a login for that. So that CSM gives them one first, " + cmp.Or(d.whyNoRelays(d.facts), "upgrade them") + "; or " + leaveOut
+		remedy := cmp.Or(d.whyNoRelays(d.facts), "remove cql.off from each agent.yaml")
+		return "the agents need a login for that. So that CSM gives them one first, " + remedy + "; or " + leaveOut
 	}
 	return "the agents need a login for that, from `csm cluster secure` or, with TLS, `csm db connect`; then " + ask + ". Or " + leaveOut
 }
@@ -116,7 +117,7 @@ func (d *draft) whyNoStages(m *member) (code, message, remedy string) {
 
 	switch file := fileSettings(n); {
 	case !file.Access.Known():
-		return "agent", "its agent is too old to turn on logins", "upgrade the agent"
+		return "agent", "its agent has not reported the authorizer", "see `csm node get " + resource.Short(m.node) + "`"
 	case !m.Weakened && !d.isDown(m.node) && !runningSettings(n).Access.Known():
 		return "node-problem", "its running authorizer is unknown", "restart the node"
 	case servesOtherCA(*n) && needsOurs:

@@ -50,7 +50,7 @@ func TestABriefClientHoldsThePassUntilItIsConfirmed(t *testing.T) {
 	}
 
 	r.start()
-	r.until("history of clients is incomplete: the agent of n1 is too old")
+	r.until("history of clients is incomplete: the agent of n1 has not read it yet")
 	for range 30 {
 		r.turn()
 	}
@@ -113,7 +113,7 @@ func TestThePlanSaysWhyTheHistoryIsIncomplete(t *testing.T) {
 	started := r.Clock.Now().Add(-time.Hour).UTC()
 
 	for want, history := range map[string]*agentv1.ClientHistory{
-		"the agent of n1 is too old to read it":                                        nil,
+		"the agent of n1 has not read it yet":                                          nil,
 		"the agent of n1 cannot read it: no JMX":                                       {Unseen: "no JMX"},
 		"n1 has had more than the 100 addresses that it keeps":                         {Full: true},
 		"the start of n1 at " + started.Format("2006-01-02 15:04") + " UTC emptied it": {Since: timestamppb.New(started)},
@@ -163,5 +163,5 @@ func TestThePlanNamesEachToolWithItsOption(t *testing.T) {
 	wantLine(t, p.Warnings, "Reaper has its keyspace in this ring. Its repairs stop unless it uses the file that `--app reaper` writes")
 	wantLine(t, p.Warnings, "the Spark connector has connected from 10.9.0.2. Its jobs stop unless it uses the file that `--app spark` writes")
 	wantLine(t, p.Warnings, "remote JMX is in use from 10.9.0.1, and stops if JMX becomes local; `--add jmx-login`")
-	wantLine(t, p.Warnings, "restore by sstableloader fails with TLS; upgrade the agent")
+	wantLine(t, p.Warnings, "restore by sstableloader fails with TLS; the agent of n1 has not read cassandra.yaml")
 }

@@ -92,11 +92,11 @@ func TestADoorStaysOpenAndIsNamed(t *testing.T) {
 		door, warning string
 		addable       bool
 	}{
-		"older agent":   {func(_ *ring, n *node) { n.facts.Doors = nil }, "nodes-only", "upgrade the agent of n2", false},
-		"older release": {func(_ *ring, n *node) { n.facts.Doors.Doors[2].Obstacle = "it is old" }, "post-quantum", "on n2, it is old", false},
-		"Reaper":        {func(_ *ring, n *node) { n.facts.Doors.JmxClients = []string{"10.9.0.1"} }, "jmx", "10.9.0.1 used it", true},
-		"other source":  {func(_ *ring, n *node) { n.Instance.LinkSources = []string{"10.9.0.2"} }, "endpoints", "", false},
-		"skipped":       {func(r *ring, _ *node) { r.spec.Skip = append(r.spec.Skip, "jmx") }, "jmx", "--add jmx", false},
+		"an unread file": {func(_ *ring, n *node) { n.facts.Doors = nil }, "nodes-only", "the agent of n2 has not read cassandra.yaml", false},
+		"older release":  {func(_ *ring, n *node) { n.facts.Doors.Doors[2].Obstacle = "it is old" }, "post-quantum", "on n2, it is old", false},
+		"Reaper":         {func(_ *ring, n *node) { n.facts.Doors.JmxClients = []string{"10.9.0.1"} }, "jmx", "10.9.0.1 used it", true},
+		"other source":   {func(_ *ring, n *node) { n.Instance.LinkSources = []string{"10.9.0.2"} }, "endpoints", "", false},
+		"skipped":        {func(r *ring, _ *node) { r.spec.Skip = append(r.spec.Skip, "jmx") }, "jmx", "--add jmx", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := withDoors(t, stock)

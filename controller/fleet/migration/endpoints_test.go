@@ -63,18 +63,18 @@ func TestADoubtfulHostNameLeavesEndpointsOut(t *testing.T) {
 	for name, c := range map[string]struct {
 		address, why string
 		provider     string
-		olderAgent   bool
+		isUnread     bool
 		addable      bool
 	}{
 		"unknown to the controller": {why: "cannot confirm that db2.test is a name of n2", addable: true},
 		"another host's":            {address: "10.5.0.1", why: "resolves db2.test to 10.5.0.1"},
 		"unknown seed provider":     {provider: "io.Cloud", address: "10.0.0.1", why: "the seed provider io.Cloud of n2", addable: true},
-		"older agent":               {olderAgent: true, why: "the agent of n2 is too old", addable: true},
+		"an unread file":            {isUnread: true, why: "the agent of n2 has not read the host names", addable: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := withHostName(t, c.address)
 			r.nodes[1].facts.Doors.HostNames.UnknownSeedProvider = c.provider
-			if c.olderAgent {
+			if c.isUnread {
 				r.nodes[1].facts.Doors.HostNames = nil
 			}
 			r.turn()

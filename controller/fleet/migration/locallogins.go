@@ -53,7 +53,7 @@ func (r *run) isExposed(f facts, m *member) bool {
 func (f facts) whyLevelStays(m *member) string {
 	switch id := resource.Last(m.node); {
 	case m.Origin.AuthReads == "":
-		return "upgrade the agent of " + id
+		return "the agent of " + id + " has not reported " + authreads.Key
 	case m.Origin.AuthReads != authreads.Default:
 		return "cassandra.yaml of " + id + " sets " + authreads.Key + " to " + m.Origin.AuthReads + "; change that to " + authreads.OneReplica
 	}

@@ -23,7 +23,7 @@ func inDatacenters(t *testing.T, origin tlschange.Settings, level string, datace
 	for i, n := range r.nodes {
 		n.Instance.Datacenter = datacenters[i]
 	}
-	r.turn()
+	r.relist()
 	return r
 }
 
@@ -112,7 +112,7 @@ func TestLocalLoginsBindADatacenterOnlyWhileItIsSmall(t *testing.T) {
 	}
 
 	r.join(stock).Instance.Datacenter = "dc2"
-	r.turn()
+	r.relist()
 	if got := r.bindsLocalLogins(); len(got) > 0 {
 		t.Errorf("bound nodes after a third has joined dc2: got %q, want none", got)
 	}
@@ -124,7 +124,7 @@ func TestADatacenterThatHasOutgrownTwoNodesReadsAQuorumAgain(t *testing.T) {
 	third := *tlschange.FromProto(r.nodes[2].facts.Running)
 	third.AuthReads = quorum
 	r.join(third).Instance.Datacenter = "dc2"
-	r.turn()
+	r.relist()
 
 	r.restarts = nil
 	r.start()
@@ -214,7 +214,7 @@ func TestExistingLoginsReadOneReplicaBeforeTheSecondIsAdded(t *testing.T) {
 }
 
 func TestThePlanSaysWhyItCannotChangeTheLevel(t *testing.T) {
-	for level, want := range map[string]string{"": "upgrade the agent of n1", "QUORUM": "sets auth_read_consistency_level to QUORUM"} {
+	for level, want := range map[string]string{"": "the agent of n1 has not reported", "QUORUM": "sets auth_read_consistency_level to QUORUM"} {
 		r := inDatacenters(t, stock, level, "dc1", "dc1")
 
 		p := r.plan()

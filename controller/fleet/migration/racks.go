@@ -58,7 +58,7 @@ func (f *facts) judgeRacks(p ring.Picture) {
 	}
 }
 
-// placeNodes gives each node the place that the ring has for it. Its own agent may be old, or have started beside a stopped Cassandra.
+// placeNodes gives each node the place that the ring has for it. Its own agent may have started beside a stopped Cassandra.
 func (f *facts) placeNodes() {
 	for i := range f.nodes {
 		if at, isPlaced := f.picture.PlaceOf(f.nodes[i].Node); isPlaced {

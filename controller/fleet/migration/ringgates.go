@@ -37,7 +37,7 @@ func unfitReasons(n *move.Standing) []Reason {
 		r.Remedy = agentAwayRemedy(n.Node)
 	case r.Message != "":
 	case n.Migration == nil:
-		r.Message, r.Remedy = "its agent is too old, or cannot read cassandra.yaml", "upgrade the agent; "+r.Remedy
+		r.Message = "its agent cannot read cassandra.yaml"
 	case n.Migration.Problem != "":
 		r.Code, r.Message, r.Remedy = "node-problem", n.Migration.Problem, ""
 	case !n.Running:

@@ -60,7 +60,7 @@ func TestTimeWithoutAListOfClientsIsNoQuietPeriod(t *testing.T) {
 
 func TestWhatKeepsARingFromBeingSecured(t *testing.T) {
 	for want, change := range map[string]func(*node){
-		"its agent is too old": func(n *node) { n.file.Access = tlschange.Access{} },
+		"has not reported the authorizer": func(n *node) { n.file.Access = tlschange.Access{} },
 		"a certificate of another CA": func(n *node) {
 			n.Store.State, n.Store.LeafSha256 = agentv1.InstallState_INSTALL_STATE_FOREIGN, make([]byte, 32)
 		},

@@ -24,7 +24,7 @@ func (r *run) allAcceptTLS(level int) bool {
 func (r *run) whyNoRelays(f facts) string {
 	for _, m := range r.members {
 		if !m.Origin.Client.AcceptsTLS() && !f.node(m.node).Migration.GetCanRelay() {
-			return "upgrade the agent of " + resource.Last(m.node) + ", or remove cql.off from its agent.yaml"
+			return "remove cql.off from agent.yaml on " + resource.Last(m.node)
 		}
 	}
 	return ""
@@ -57,7 +57,7 @@ func (r *run) awaitsKeyspaces(f facts) bool {
 		return false
 	}
 
-	cannotRead := func(m *member) bool { return !f.node(m.node).Migration.GetCanRelay() } // too old, or cql.off
+	cannotRead := func(m *member) bool { return !f.node(m.node).Migration.GetCanRelay() } // cql.off
 	return r.beginsWithRoles(f) && !slices.ContainsFunc(r.members, cannotRead)
 }
 

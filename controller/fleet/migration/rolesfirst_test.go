@@ -30,7 +30,7 @@ func (r *ring) takeAgentsLogin() (giveBack func()) {
 	for _, n := range r.nodes {
 		n.amend = func() {
 			if !hasLogin {
-				n.Instance.Health.Keyspaces, n.Instance.Health.Placement = nil, nil
+				n.Instance.Health.Keyspaces = nil
 			}
 		}
 	}
@@ -159,7 +159,7 @@ func TestThePlanNamesTheOutageOfLoginsThatItCannotAvoid(t *testing.T) {
 		prepare func(*ring)
 		want    string
 	}{
-		"an old agent":   {"a1 a2 a3", func(r *ring) { r.nodes[1].facts.CanRelay = false }, "To replicate it first, upgrade the agent of n2"},
+		"cql.off":        {"a1 a2 a3", func(r *ring) { r.nodes[1].facts.CanRelay = false }, "To replicate it first, remove cql.off from agent.yaml on n2"},
 		"no replication": {"a1 a2 a3", func(r *ring) { r.spec.Skip = []string{migration.StageReplication} }, "too few replicas"},
 		"a pair of nodes": {"a1 a2", func(r *ring) {
 			for _, n := range r.nodes {
@@ -231,7 +231,7 @@ func TestARefusalOfRacksNamesItsCause(t *testing.T) {
 		want    string
 	}{
 		"two racks":    {"a1 a1 a2", func(*ring) {}, "a has 2 racks with data"},
-		"an old agent": {"a1 a2 a3", func(r *ring) { r.nodes[2].facts.CanRelay = false }, "upgrade the agent of n3"},
+		"cql.off":      {"a1 a2 a3", func(r *ring) { r.nodes[2].facts.CanRelay = false }, "remove cql.off from agent.yaml on n3"},
 		"another goal": {"a1 a2 a3", func(r *ring) { r.spec.Goal = migration.Restart }, "the agents need a login"},
 	} {
 		t.Run(name, func(t *testing.T) {

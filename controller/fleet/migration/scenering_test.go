@@ -20,7 +20,7 @@ func TestOnlyAFitNodeTakesAStep(t *testing.T) {
 	r.gives("not-running", "it is down", stopped("a"))
 	r.gives("not-running", "also on the way back", stopped("a"), goingBack)
 	r.gives("agent", "it is held", held)
-	r.gives("agent", "its agent is old", onNodes("a", func(n *move.Standing) { n.Migration = nil }))
+	r.gives("agent", "its agent cannot read the file", onNodes("a", func(n *move.Standing) { n.Migration = nil }))
 
 	r = inPass(t, tlschange.Accept, gateAt(beforePass, step.unfitNodes))
 	r.gives("", "a pass begins without a node that is down", stopped("a"))
@@ -289,7 +289,7 @@ func TestALargeRingAsksWitnessesBeforeEachRestart(t *testing.T) {
 	reads := func(member, witness int) change {
 		return func(s *scene) { s.health.Members[member].Witnesses[witness].Probe = &ring.RangeProbe{} }
 	}
-	oldAgent := onLinks("j", func(l *agentv1.LinkCheck) { l.Watches = false })
+	unwatching := onLinks("j", func(l *agentv1.LinkCheck) { l.Watches = false })
 
 	r = rule{t, ruleOf(t, Secure, tlschange.Accept, largeRing, nil).start, asked("a")}
 	r.gives("abc", "the node and two neighbours")
@@ -297,8 +297,8 @@ func TestALargeRingAsksWitnessesBeforeEachRestart(t *testing.T) {
 	r.gives("a", "none can", stopped("bcdefghijkl"))
 	r.gives("abcefg", "the previous node", onMembers("e", func(m *member) { m.Recent = true }))
 	r.gives("abcl", "the readers of its ranges", reads(0, 10), reads(4, 9))
-	r.gives("abcj", "an agent that does not watch", oldAgent)
-	r.gives("abc", "and is away", oldAgent, away("j"))
+	r.gives("abcj", "an agent that does not watch", unwatching)
+	r.gives("abc", "and is away", unwatching, away("j"))
 	r.gives("abc", "an objector without an agent", func(s *scene) {
 		s.health.Members = append(s.health.Members, ring.MemberHealth{Node: "z", Works: []ring.Work{{}}})
 	})

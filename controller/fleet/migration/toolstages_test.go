@@ -49,9 +49,9 @@ func TestAStageForToolsNamesItsObstacle(t *testing.T) {
 		change      func(*agentv1.DoorFacts)
 		stage, want string
 	}{
-		"another port": {func(d *agentv1.DoorFacts) { d.StoragePort = 7100 }, tlschange.RestorePort, "n2 has another storage_port"},
-		"older agent":  {func(d *agentv1.DoorFacts) { d.Doors = d.Doors[:3] }, tlschange.RestorePort, "upgrade the agent of n2"},
-		"no logins":    {func(*agentv1.DoorFacts) {}, tlschange.JMXLogin, "it needs the stage logins"},
+		"another port":   {func(d *agentv1.DoorFacts) { d.StoragePort = 7100 }, tlschange.RestorePort, "n2 has another storage_port"},
+		"an unread file": {func(d *agentv1.DoorFacts) { d.Doors = nil }, tlschange.RestorePort, "the agent of n2 has not read"},
+		"no logins":      {func(*agentv1.DoorFacts) {}, tlschange.JMXLogin, "it needs the stage logins"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, _ := withTools(t)

@@ -46,7 +46,7 @@ func (r *run) needsNoNewLists(f facts) bool {
 // isWatched reports whether all agents have begun to watch.
 func (r *run) isWatched(f facts) bool { return r.Watching && f.allAnswered(r.Look) }
 
-// ignoresWatch reports whether a member's agent is too old to watch.
+// ignoresWatch reports whether a member's agent has not said that it watches, as after its own restart.
 func (f facts) ignoresWatch(m *member) bool {
 	n := f.node(m.node)
 	return n.Connected && !n.Migration.GetLinks().GetWatches()

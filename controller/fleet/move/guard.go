@@ -41,7 +41,7 @@ func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 		return record.OldIncarnation(n, c.Incarnation)
 	case m.Kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK:
 		return fault.New(fault.Refused, "no-leaf-wanted", "store %s of %s gets a certificate back that it had before, not one of ours",
-			m.Store, resource.Short(n.Name)).Do("an agent too old to know that must be updated")
+			m.Store, resource.Short(n.Name))
 	case m.State != record.MoveOpen || m.Expires <= a.Now.UnixMilli():
 		return fault.New(fault.Stale, "claim-closed", "the claim ended at %s", state.Time(m.Expires).Format(time.RFC3339)).Do("claim again")
 	}

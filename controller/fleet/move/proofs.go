@@ -244,8 +244,7 @@ func ApplyRecordProof(a *state.Apply, c *clusterv1.RecordProof) (*clusterv1.Empt
 		return nil, fault.New(fault.Invalid, "proof-contradicts", "accepted, yet another leaf was served than the expected one")
 	case p.GetVerdict() == agentv1.Verdict_VERDICT_ACCEPTED && p.GetAuthority() != t.authority:
 		return nil, fault.New(fault.Invalid, "proof-contradicts",
-			"accepted, yet the certificate that was offered is of another authority than the one asked for").
-			Do("an agent too old to offer it must be updated")
+			"accepted, yet the certificate that was offered is of another authority than the one asked for")
 	case p.GetVerdict() == agentv1.Verdict_VERDICT_ACCEPTED && t.authority != "" && !p.GetAsked():
 		return nil, fault.New(fault.Invalid, "proof-contradicts",
 			"accepted, yet the port asked for no certificate: then nothing is said of trust")

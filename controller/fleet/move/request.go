@@ -128,7 +128,7 @@ func checkAgainstRequest(n record.Node, s record.Store, r *agentv1.ClaimMoveRequ
 	case pending && len(s.Plan) > 0 && len(r.PlanHash) == 0:
 		return fault.New(fault.Stale, "plan-missing", "store %s of %s moves by a rollout, and the claim does not name its plan",
 			s.Store, resource.Short(n.Name)).
-			Do("wait for the newest target; an agent too old to know plans must be updated")
+			Do("wait for the newest target, then claim what it says")
 	case s.HasRestoredLeaf() && r.Kind == agentv1.MoveKind_MOVE_KIND_TRUST: // the previous leaf is already back and only needs a proof
 	case pending && s.Move != agentv1.MoveKind_MOVE_KIND_UNSPECIFIED && r.Kind != s.Move && !first:
 		return fault.New(fault.Refused, "other-move", "store %s of %s is to make a %s move, not %s", s.Store,

@@ -32,7 +32,7 @@ type Standing struct {
 	Met bool
 	// Internode and CQL are the TLS sections of cassandra.yaml, or nil if the agent reported none.
 	Internode, CQL *agentv1.TLSSection
-	// Version is Cassandra's release, and Migration the node's part in a migration. Older agents report no Migration.
+	// Version is Cassandra's release, and Migration the node's part in a migration. Migration is nil until the agent has read cassandra.yaml.
 	Version   string
 	Migration *agentv1.MigrationFacts
 	// Connections counts the CQL clients at the last health check.

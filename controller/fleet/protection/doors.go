@@ -62,7 +62,7 @@ func (c Cluster) Obstacle(name string) string {
 
 	for _, n := range c.Nodes {
 		if d := n.door(name); d == nil {
-			return "upgrade the agent of " + n.id()
+			return "the agent of " + n.id() + " has not read cassandra.yaml; see `csm node get " + resource.Short(n.Name) + "`"
 		} else if d.Obstacle != "" && (n.Running || !needsProcess) {
 			return "on " + n.id() + ", " + d.Obstacle
 		}

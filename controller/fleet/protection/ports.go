@@ -89,12 +89,14 @@ func (n Node) isJMXDoor(p port) bool {
 
 // whyPortsUnknown says why a running node may have further ports, and what to do. Both are empty if its list is complete.
 func (n Node) whyPortsUnknown() (why, remedy string) {
+	const inspect = "if this lasts, run `csm-agent inspect` on the node as root"
+
 	switch facts := n.Facts.GetDoors().GetListeners(); {
 	case !n.Running:
 	case facts == nil:
-		return "its agent is too old to list them", "upgrade the agent"
+		return "its agent has not listed them", inspect
 	case facts.Unseen != "":
-		return facts.Unseen, "if this lasts, run `csm-agent inspect` on the node as root"
+		return facts.Unseen, inspect
 	}
 	return "", ""
 }

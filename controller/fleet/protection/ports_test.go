@@ -48,7 +48,7 @@ func TestEachPortThatIsOpenOrUnknownIsNamed(t *testing.T) {
 			n.lose("jmx")
 			n.listens(&agentv1.Listener{Port: 7199, Service: "jmx", Access: "open"})
 		}, "error protection-lost", "accepts remote JMX", "partly"},
-		"an older agent": {func(_ *Cluster, n *Node) { n.Facts.Doors = nil }, "info port-unexamined", "upgrade the agent", "on"},
+		"no list": {func(_ *Cluster, n *Node) { n.Facts.Doors = nil }, "info port-unexamined", "has not listed them", "on"},
 	} {
 		c := sound()
 		test.change(&c, &c.Nodes[1])

@@ -23,7 +23,7 @@ func (s Sources) addHostNames(ctx context.Context, nodes []readiness.Node, repor
 
 		if verifies && n.Instance.GetMigration() != nil && hosts[i].Reported() == nil {
 			report.Nodes[i].Findings = append(report.Nodes[i].Findings, readiness.Concern{Severity: readiness.Info, Code: "host-names-unknown",
-				Message: "its agent is too old to report the host names that Cassandra verifies", Remedy: "upgrade the agent"})
+				Message: "its agent has not read the host names that Cassandra verifies", Remedy: "check that it can read cassandra.yaml"})
 		}
 	}
 	missing := slices.DeleteFunc(hostnames.Find(hosts), func(m hostnames.Missing) bool {

@@ -39,7 +39,7 @@ func Unobserved(state string, connected bool, i *agentv1.InstanceFacts, now time
 	case !i.Running:
 		return "Cassandra does not run"
 	case i.Observation == nil:
-		return "the agent has not examined the running Cassandra; wait a minute, or upgrade an older agent"
+		return "the agent has not examined the running Cassandra; wait a minute"
 	case now.Sub(i.Observation.Time.AsTime()).Abs() > maxObservationAge:
 		return "the agent's last observation is more than a day old"
 	}

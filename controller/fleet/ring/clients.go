@@ -71,7 +71,7 @@ type Look struct {
 	// FreshUnseen explains why the node cannot tell which connections were opened under its current leaf.
 	FreshUnseen string `json:"freshUnseen,omitempty" doc:"why connections from before the node's newest leaf cannot be told from those made since"`
 
-	// History is nil if the agent is older. Tools are those that it has recognised. Both are shared, and must not be modified.
+	// History is nil if the stored report has none. Tools are those that it has recognised. Both are shared, and must not be modified.
 	History *agentv1.ClientHistory `json:"-"`
 	Tools   []*agentv1.SeenTool    `json:"-"`
 	// Logins is nil unless the node is a seed without an authenticator.

@@ -158,7 +158,7 @@ func TestANodeThatCannotListItsHintsIsNamed(t *testing.T) {
 	seen := time.Unix(1, 0)
 
 	expect(t, "no report", unseen(MemberHealth{}), "")
-	expect(t, "an old agent", unseen(MemberHealth{Seen: seen}), "a")
+	expect(t, "a report without hints", unseen(MemberHealth{Seen: seen}), "a")
 	expect(t, "an unreadable folder", unseen(MemberHealth{Seen: seen, hints: &agentv1.Hints{Unseen: "denied"}}), "a")
 	expect(t, "no hints", unseen(MemberHealth{Seen: seen, hints: &agentv1.Hints{}}), "")
 }
@@ -225,7 +225,7 @@ func TestAnIncompleteHistoryIsNamed(t *testing.T) {
 	}{
 		{"complete", []Look{startedAt("a", 400)}, ""},
 		{"not read", []Look{{Node: "a", History: &agentv1.ClientHistory{}}}, "not read"},
-		{"an old agent", []Look{{Node: "a", Time: read}}, "too old"},
+		{"a report without it", []Look{{Node: "a", Time: read}}, "has not read it"},
 		{"unreadable", []Look{{Node: "a", Time: read, History: &agentv1.ClientHistory{Unseen: "denied"}}}, "denied"},
 		{"full", []Look{{Node: "a", Time: read, History: &agentv1.ClientHistory{Full: true}}}, "more than"},
 		{"restarts", []Look{startedAt("a", 600), startedAt("b", 700)}, "start of a"},

@@ -39,7 +39,7 @@ func (h RingHealth) HintsUnseen() (node, why string) {
 		switch {
 		case m.Seen.IsZero():
 		case m.hints == nil:
-			return m.Node, "its agent is too old"
+			return m.Node, "its agent has not listed them"
 		case m.hints.Unseen != "":
 			return m.Node, m.hints.Unseen
 		}

@@ -51,10 +51,8 @@ func (s SeenClients) HistoryGap(since time.Time) string {
 	restart := ""
 	for _, l := range s.Looks {
 		switch h, name := l.History, resource.Last(l.Node); {
-		case l.Time.IsZero():
+		case l.Time.IsZero(), h == nil:
 			return "the agent of " + name + " has not read it yet"
-		case h == nil:
-			return "the agent of " + name + " is too old to read it"
 		case h.Unseen != "":
 			return "the agent of " + name + " cannot read it: " + h.Unseen
 		case h.Full:

@@ -80,7 +80,7 @@ type NodeLinks struct {
 	Drains      bool          `json:"-"`
 	Undrainable string        `json:"-"`
 	Spacing     time.Duration `json:"-"`
-	// FollowsOrders is true if the agent knows the stages. Only Links sets Listen and Port, which are those of Cassandra, and Sources,
+	// FollowsOrders is false only without a report, or in an old stored one. Only Links sets Listen and Port, which are those of Cassandra, and Sources,
 	// from which it dials.
 	FollowsOrders bool       `json:"-"`
 	Listen        netip.Addr `json:"-"`

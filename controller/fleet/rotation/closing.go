@@ -104,7 +104,7 @@ func (v View) stageNotes(links map[string]ring.NodeLinks) (notes []string) {
 		notes = append(notes, "before the retire, CSM closes old internode connections, one pair of nodes at a time: about "+took)
 	case len(pairwise) > 0:
 		notes = append(notes, fmt.Sprintf("%d of %d nodes close all their old connections, one peer at a time, which adds about %s; "+
-			"their agents are older or have not reported yet", len(pairwise), len(v.Members), took))
+			"their agents have not reported their connections or their racks yet", len(pairwise), len(v.Members), took))
 	}
 
 	if len(staged) > 0 {
@@ -205,8 +205,8 @@ func lossNotes(v View, links map[string]ring.NodeLinks) (notes []string) {
 			strings.Join(firstOf(resetting, 5), ", "), why))
 	}
 	if len(unknown) > 0 {
-		notes = append(notes, fmt.Sprintf("it is unknown whether connections can be drained on %s. An older agent resets them without "+
-			"a pause, so any query may time out: upgrade it. A current agent needs its helper, and a running Cassandra with internode TLS",
+		notes = append(notes, fmt.Sprintf("it is unknown whether connections can be drained on %s. To find out, the agent needs "+
+			"its helper, and a running Cassandra with internode TLS",
 			strings.Join(firstOf(unknown, 5), ", ")))
 	}
 	return notes

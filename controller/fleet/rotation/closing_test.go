@@ -27,8 +27,8 @@ func TestThePlanSaysWhatClosingConnectionsCanCost(t *testing.T) {
 		want, unwanted string
 	}{
 		{&agentv1.LinkFacts{Drains: true}, "`--except closing`", "reset"},
-		{&agentv1.LinkFacts{Undrainable: "old kernel"}, "can only be reset on n2 (n2: old kernel)", "older agent"},
-		{&agentv1.LinkFacts{Undrainable: "old kernel", SpacingMs: 20500}, "about 25 seconds", "older agent"},
+		{&agentv1.LinkFacts{Undrainable: "old kernel"}, "can only be reset on n2 (n2: old kernel)", "unknown whether"},
+		{&agentv1.LinkFacts{Undrainable: "old kernel", SpacingMs: 20500}, "about 25 seconds", "unknown whether"},
 		{&agentv1.LinkFacts{}, "unknown whether connections can be drained on n2.", "can only be reset"},
 	} {
 		w.reportLinks(c.ofN2, w.nodes[1])

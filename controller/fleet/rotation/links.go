@@ -90,7 +90,7 @@ func (m Member) canFollowOrders(l ring.NodeLinks, ports int) bool {
 	switch {
 	case !l.FollowsOrders:
 		return false
-	case ports != 1: // orders name a peer by its address alone, and earlier agents find only the connections to their own port number
+	case ports != 1: // orders name a peer by its address alone
 		return false
 	case m.closing.encryption == "all":
 		return true

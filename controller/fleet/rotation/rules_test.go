@@ -346,10 +346,10 @@ func TestAMemberCountsAsRedialledOnlyByItsAnswerInThisPhase(t *testing.T) {
 }
 
 func TestOnlyAnAgentThatCanTellItsPeersApartGetsOrders(t *testing.T) {
-	getsOrders := func(isCurrent bool, encryption, datacenter, rack string, otherPort uint32) bool {
+	getsOrders := func(hasReported bool, encryption, datacenter, rack string, otherPort uint32) bool {
 		v := View{Members: []Member{{Node: "n1", Datacenter: datacenter, Rack: rack}, {Node: "n2"}, {}}}
 		s := viewLoader{standings: []move.Standing{{Node: "n1", Internode: &agentv1.TLSSection{Mode: encryption}}}}
-		s.setStages(&v, map[string]ring.NodeLinks{"n1": {FollowsOrders: isCurrent, Port: 7000}, "n2": {Port: otherPort}})
+		s.setStages(&v, map[string]ring.NodeLinks{"n1": {FollowsOrders: hasReported, Port: 7000}, "n2": {Port: otherPort}})
 		return v.Members[0].closing.followsOrders
 	}
 
@@ -358,7 +358,7 @@ func TestOnlyAnAgentThatCanTellItsPeersApartGetsOrders(t *testing.T) {
 		"its location is known":      {getsOrders(true, "rack", "dc1", "r1", 7000), true},
 		"its rack is unknown":        {getsOrders(true, "rack", "dc1", "", 7000), false},
 		"its data centre is unknown": {getsOrders(true, "dc", "", "r1", 7000), false},
-		"an earlier agent":           {getsOrders(false, "all", "dc1", "r1", 7000), false},
+		"its agent has not reported": {getsOrders(false, "all", "dc1", "r1", 7000), false},
 		"the ring has two ports":     {getsOrders(true, "all", "dc1", "r1", 7001), false},
 	})
 }

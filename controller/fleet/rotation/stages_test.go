@@ -115,7 +115,7 @@ func TestAnEmergencyChoosesTheSafestOrderThatEndsWithinAnHour(t *testing.T) {
 		want   []ring.LinkStage
 	}{
 		"each rack holds one replica":  {120, func(*View) {}, byRack},
-		"one agent is older":           {120, func(v *View) { v.Members[0].closing.followsOrders = false }, append(byRack, ring.PeerByPeer)},
+		"one agent has not reported":   {120, func(v *View) { v.Members[0].closing.followsOrders = false }, append(byRack, ring.PeerByPeer)},
 		"a small ring without racks":   {maxPairwiseRing, func(v *View) { v.RackWidth = 1 }, pairwise},
 		"a large ring without racks":   {120, func(v *View) { v.RackWidth = 1 }, atOnce},
 		"the operator keeps the width": {120, func(v *View) { v.RackWidth, v.Relaxed = 1, nil }, pairwise},

@@ -147,7 +147,7 @@ func agentTrusts(s Step, v View, x Identity) *Reason {
 		return &Reason{Message: "its agent was not seen since this began", Remedy: "start it; or name it: " + exceptCommand(v, x)}
 	}
 	return &Reason{Message: "its agent does not hold the root that stays in its verifier",
-		Remedy: "it takes it over its stream by itself; an agent of an older release does not: update it"}
+		Remedy: "it takes it over its stream by itself; see its log"}
 }
 
 func leafGate(_ Step, v View, x Identity) *Reason {

@@ -55,7 +55,7 @@ func (x Identity) explain(gate string) (code wording.Code, remedy string) {
 		if x.Seen.IsZero() {
 			return wording.NotConnectedSince, "start it"
 		}
-		return wording.LacksRoot, "wait; if this lasts, upgrade the agent"
+		return wording.LacksRoot, wait
 	case "controller-leaf", "agent-leaf":
 		if x.Leaf == phases.Unknown {
 			return wording.NotConnectedSince, "start it"

@@ -92,7 +92,7 @@ func TestAMemberWithoutACurrentObservationIsUnknown(t *testing.T) {
 		"not connected":       func(r *testRing) { r.Connected = false },
 		"cannot read":         func(r *testRing) { r.Instance = &agentv1.InstanceFacts{} },
 		"does not run":        func(r *testRing) { r.Instance.Running = false },
-		"older agent":         func(r *testRing) { r.Instance.Observation = nil },
+		"no observation":      func(r *testRing) { r.Instance.Observation = nil },
 		"a day old":           func(r *testRing) { r.Time = timestamppb.New(statetest.Start.Add(-2 * day)) },
 		"has no agent":        func(r *testRing) { r.Members = append(r.Members, ring.Member{HostID: "b", Address: "10.0.0.2"}) },
 		"no agent lists":      func(r *testRing) { r.Membership = ring.Membership{} },
