@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -71,17 +70,12 @@ func groupOf(options map[string]string) (group *agentv1.KeyspaceGroup, isWhole b
 			continue
 		}
 
-		all, some, _ := strings.Cut(options[key], "/") // "3/1": three replicas, one of them transient
-		replicas, err := strconv.ParseUint(all, 10, 16)
-		if err != nil {
-			return nil, false
-		}
-		transient, err := strconv.ParseUint(cmp.Or(some, "0"), 10, 16)
+		f, err := topology.ParseFactor(options[key])
 		if err != nil {
 			return nil, false
 		}
 
-		factor := &agentv1.ReplicationFactor{Replicas: uint32(replicas), Transient: uint32(transient)}
+		factor := &agentv1.ReplicationFactor{Replicas: uint32(f.Replicas), Transient: uint32(f.Transient)}
 		if group.Strategy == topology.NetworkTopology {
 			factor.Datacenter = clip.Bytes(key, 128)
 		}

@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 )
 
 // Each node probes the members that follow it, ordered by data centre and host ID. It takes the next probed of the
@@ -143,17 +144,17 @@ func (ms members) owners(ctx context.Context, enough int, among func(*member) bo
 }
 
 // vnodes reads all tokens of the ring. An owner is an index into ms.all.
-func (ms members) vnodes(ctx context.Context) (out vnodes, err error) {
+func (ms members) vnodes(ctx context.Context) (out topology.Vnodes, err error) {
 	for i, m := range ms.all {
 		tokens, err := ms.tokensOf(ctx, m)
 		if err != nil {
 			return nil, err
 		}
 		for _, t := range tokens {
-			out = append(out, vnode{t, i})
+			out = append(out, topology.Vnode{Token: t, Owner: i})
 		}
 	}
-	return sorted(out), nil
+	return out.Sorted(), nil
 }
 
 // anyToken picks the token to probe: the smallest readable one, so that the choice does not depend on other members.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -93,7 +94,7 @@ func Ring(ctx context.Context, r Reader, tableName string) (*agentv1.HealthFacts
 func singleReplica(rows []cql.Row) (out []string) {
 	for _, r := range rows {
 		how := replicationOf(r.Map("replication"))
-		if how.class != simpleStrategy && how.class != topologyStrategy {
+		if how.class != topology.Simple && how.class != topology.NetworkTopology {
 			continue
 		}
 		for _, n := range how.factors {

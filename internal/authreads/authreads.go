@@ -14,9 +14,6 @@ const (
 	OneReplica = "LOCAL_ONE"
 )
 
-// SmallDatacenter is the most nodes of a data centre that gets OneReplica.
-const SmallDatacenter = 2
-
 // ReadsOneReplica reports whether one replica answers a read at this level.
 func ReadsOneReplica(level string) bool { return level == OneReplica || level == "ONE" }
 

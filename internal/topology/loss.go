@@ -107,8 +107,8 @@ func (x replicas) losses(keyspace, datacenter string, one, quorum Level) (out []
 		out = append(out, Loss{keyspace, one, datacenter})
 	}
 
-	majority := x.wanted/2 + 1
-	if x.placed >= majority && (x.up < majority || x.fullUp == 0) {
+	f := Factor{Replicas: x.wanted}
+	if f.HasQuorum(x.placed) && (!f.HasQuorum(x.up) || x.fullUp == 0) {
 		out = append(out, Loss{keyspace, quorum, datacenter})
 	}
 	return out
@@ -152,7 +152,7 @@ func (r Ring) lostInOrder(k Keyspace, gone census) (out []Loss) {
 			out = append(out, Loss{k.Name, LocalOne, datacenter})
 		}
 
-		majority := f.Replicas/2 + 1
+		majority := f.quorum()
 		if min(size, placed) >= majority && (max(local, majority)-down < majority || lacksFull) {
 			out = append(out, Loss{k.Name, LocalQuorum, datacenter})
 		}

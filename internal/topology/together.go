@@ -8,9 +8,6 @@ import (
 // This file asks Lost whether members may be down together. A rolling restart takes each member down anyway, and its plan names
 // what that costs. So only a loss beyond that of one member counts here.
 
-// usualReplicas is the factor that Cassandra's manual recommends for each data centre.
-const usualReplicas = 3
-
 // usualName stands for the keyspaces of Usual in messages.
 const usualName = "any keyspace with three replicas"
 
@@ -19,7 +16,7 @@ const usualName = "any keyspace with three replicas"
 func (r Ring) Usual() Ring {
 	r.Keyspaces = nil
 	for _, datacenter := range r.Datacenters() {
-		factors := map[string]Factor{datacenter: {Replicas: usualReplicas}}
+		factors := map[string]Factor{datacenter: {Replicas: UsualReplicas}}
 		r.Keyspaces = append(r.Keyspaces, Keyspace{Name: usualName, Strategy: NetworkTopology, Factors: factors})
 	}
 	return r
@@ -38,7 +35,7 @@ func (k Keyspace) IsAuth() bool { return k.Name == AuthKeyspace }
 func (r Ring) WithReplicatedAuth() Ring {
 	auth := Keyspace{Name: AuthKeyspace, Strategy: NetworkTopology, Factors: map[string]Factor{}}
 	for datacenter := range r.owners {
-		auth.Factors[datacenter] = Factor{Replicas: min(usualReplicas, r.Size(datacenter))}
+		auth.Factors[datacenter] = UsualFactor(r.Size(datacenter))
 	}
 
 	r = r.Only(func(k Keyspace) bool { return !k.IsAuth() })

@@ -59,12 +59,11 @@ const (
 // AuthKeyspace holds the roles and permissions.
 const AuthKeyspace = "system_auth"
 
-// Factor is a replication factor. Replicas includes the transient ones.
-type Factor struct{ Replicas, Transient int }
-
 // Keyspace is a keyspace, or several that are replicated alike.
 type Keyspace struct {
-	Name     string
+	Name string
+	// Parts are those of Name, if it lists several keyspaces.
+	Parts    []string
 	Strategy string
 	// Factors are by data centre. Simple has one, under "".
 	Factors map[string]Factor
@@ -132,6 +131,14 @@ func New(members []Member) Ring {
 func (r Ring) Member(hostID string) (m Member, ok bool) {
 	m, ok = r.members[hostID]
 	return m, ok
+}
+
+// PartsOf returns the single keyspaces of a loss.
+func (r Ring) PartsOf(l Loss) []string {
+	if i := slices.IndexFunc(r.Keyspaces, func(k Keyspace) bool { return k.Name == l.Keyspace && k.Parts != nil }); i >= 0 {
+		return r.Keyspaces[i].Parts
+	}
+	return []string{l.Keyspace}
 }
 
 // Datacenters returns those that hold replicas, sorted.

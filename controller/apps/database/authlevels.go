@@ -6,6 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/internal/authreads"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -21,7 +22,7 @@ func oneReplicaReaders(nodes []nodeSettings) (addresses []string) {
 	}
 
 	for _, n := range nodes {
-		if authreads.ReadsOneReplica(n.ReadLevel) && sizes[n.Datacenter] > authreads.SmallDatacenter {
+		if authreads.ReadsOneReplica(n.ReadLevel) && topology.SparesOne(sizes[n.Datacenter]) {
 			addresses = append(addresses, n.Address)
 		}
 	}

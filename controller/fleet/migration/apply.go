@@ -50,7 +50,7 @@ func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.Migrati
 	case len(passes) == 0 && r.Secure == nil:
 		return nil, fault.New(fault.Refused, "nothing-to-do", "%s has already reached the goal %s", resource.Short(s.Cluster), s.Goal)
 	case d.hash(passes) != hex.EncodeToString(c.PlanHash):
-		return nil, fault.New(fault.Stale, "plan-stale", "the nodes or their settings have changed since the plan").
+		return nil, fault.New(fault.Stale, "plan-stale", "the nodes, their settings or the outage have changed since the plan").
 			Do("check it again with `csm migration plan`")
 	}
 	if err := pruneOldest(a, s.Cluster); err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/internal/authreads"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -14,7 +15,7 @@ import (
 // StageQuorumLogins takes that back in one that has grown.
 
 func (f facts) isInSmallDatacenter(node string) bool {
-	return f.datacenterSizes[node] <= authreads.SmallDatacenter
+	return !topology.SparesOne(f.datacenterSizes[node])
 }
 
 // requiredOf returns the protections that bind one node.

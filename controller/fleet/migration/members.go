@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/internal/authreads"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -67,7 +67,7 @@ func (r *run) placeStages(f facts) {
 
 // canSpare reports whether enough nodes run in a member's data centre for a quorum without it.
 func (f facts) canSpare(m *member) bool {
-	return f.datacenterSizes[m.node]-f.stopped[f.node(m.node).Datacenter] > authreads.SmallDatacenter
+	return topology.SparesOne(f.datacenterSizes[m.node] - f.stopped[f.node(m.node).Datacenter])
 }
 
 // hasLostQuorum is false while the ring is unsettled, because a node that is down may come back.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -108,7 +109,7 @@ func (f facts) smallDatacenterOutage(m *member) string {
 	case len(f.nodes) == 1:
 		return "the ring has one node, so each restart is an outage"
 	case f.ownsNoToken(m.node):
-	case f.datacenterSizes[m.node] == 2:
+	case topology.IsPair(f.datacenterSizes[m.node]):
 		return f.datacenterName(m) + " has two nodes, so each restart is an outage for queries that need both, as a quorum does"
 	case f.datacenterSizes[m.node] == 1:
 		return f.datacenterName(m) + " has one node, so its restart is an outage for clients that use no other data centre"
@@ -122,7 +123,7 @@ func (r *run) pairOutage(f facts, m *member, restarts bool) string {
 	needsBoth := func(s *tlschange.Settings) bool {
 		return s != nil && s.HasLogins() && protection.LoginsNeedQuorum(s.AuthReads, n.Version)
 	}
-	if f.datacenterSizes[m.node] != 2 {
+	if !topology.IsPair(f.datacenterSizes[m.node]) {
 		return ""
 	}
 	outage := f.datacenterName(m) + " has two nodes, and logins need both, so all queries there can fail "

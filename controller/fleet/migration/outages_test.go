@@ -1,6 +1,7 @@
 package migration_test
 
 import (
+	"encoding/hex"
 	"maps"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -176,4 +178,20 @@ func TestARunHoldsBeforeAnOutageThatItsPlanHasNotNamed(t *testing.T) {
 	}
 	r.until(migration.Done)
 	r.restarted("n1 n2 n3")
+}
+
+func TestALossThatIsLearnedAfterThePlanMakesItStale(t *testing.T) {
+	for replication, want := range map[string]bool{"a:2": true, "a:3": false} {
+		r := inRacks(t, stock, "a1 a2 a3")
+		r.stop()
+		hash, err := hex.DecodeString(r.plan().Hash)
+		r.must(err)
+
+		r.keyspaces["orders"] = replication
+		r.stop()
+		_, err = r.Start(t.Context(), r.spec, hash, "test", "ada")
+		if got := fault.HasReason(err, "plan-stale"); got != want || !got && err != nil {
+			t.Errorf("a new keyspace with %s: got %v, want stale=%t", replication, err, want)
+		}
+	}
 }

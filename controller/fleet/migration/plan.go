@@ -106,7 +106,11 @@ func (d *draft) passes() []PlannedPass {
 
 // hash takes the passes before describePass has added their words.
 func (d *draft) hash(passes []PlannedPass) string {
-	return fmt.Sprintf("%x", sha256.Sum256([]byte(toJSON(d.Spec)+toJSON(passes))))
+	covered := toJSON(d.Spec) + toJSON(passes)
+	if d.isRelease13 {
+		covered += toJSON(d.namedOutage(d.facts, passes))
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(covered)))
 }
 
 func (d *draft) planNode(n *move.Standing, pass int) (p PlannedNode, takesPart bool) {

@@ -3,7 +3,6 @@ package migration
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -35,6 +34,30 @@ func (r *run) newPromise(f facts) *promise {
 	return p
 }
 
+// namedOutage is what the operator accepts with a plan, without its words. The plan's hash covers it. Otherwise a loss that
+// CSM learns between plan and start would count as named, and the run would not hold before it.
+type namedOutage struct {
+	IsUnknown bool
+	Losses    []string
+	Logins    bool
+	// Small are the members of small data centres.
+	Small []string
+}
+
+func (r *run) namedOutage(f facts, passes []PlannedPass) namedOutage {
+	named := namedOutage{IsUnknown: true, Logins: r.namesLoginOutage(f, passes)}
+	if p := r.newPromise(f); p != nil {
+		named.IsUnknown, named.Losses = false, p.Named
+	}
+
+	for _, m := range r.members {
+		if f.isInSmallDatacenter(m.node) {
+			named.Small = append(named.Small, m.node)
+		}
+	}
+	return named
+}
+
 // promiseQuorum marks the members whose data centre the plan has not called small. Like the plan, it counts the nodes that are down.
 func (r *run) promiseQuorum(f facts) {
 	for _, m := range r.members {
@@ -46,7 +69,7 @@ func (r *run) promiseQuorum(f facts) {
 func (f facts) lossesWithout(m *member) (losses []string, isKnown bool) {
 	outage := f.picture.WithoutLogins().LostWithout(m.node)
 	for _, l := range outage.Losses {
-		for name := range strings.SplitSeq(l.Keyspace, ", ") {
+		for _, name := range f.picture.PartsOf(l) {
 			losses = append(losses, fmt.Sprintf("%s at %s", name, l.Level))
 		}
 	}

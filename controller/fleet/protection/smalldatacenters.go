@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/authreads"
+	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -39,7 +40,7 @@ func DatacenterSizes(nodes []move.Standing) map[string]int {
 // loginConditions outlasts a rollback, because the second replica of system_auth does.
 func (c Cluster) loginConditions() []health.Condition {
 	at := slices.IndexFunc(c.Nodes, func(n Node) bool {
-		if n.DatacenterSize != 2 {
+		if !topology.IsPair(n.DatacenterSize) {
 			return false
 		}
 		if n.isToldLocalLogins() { // its loss has a condition of its own
@@ -95,7 +96,7 @@ func TargetFor(ctx context.Context, q state.Querier, cluster, node string, now t
 		}
 	}
 
-	inherits := func(n Node) bool { return n.Name == node && n.DatacenterSize <= authreads.SmallDatacenter }
+	inherits := func(n Node) bool { return n.Name == node && !topology.SparesOne(n.DatacenterSize) }
 	if !slices.ContainsFunc(c.Nodes, inherits) {
 		declared.Required, declared.Model.AuthReads = OutsideSmallDatacenters(declared.Required), ""
 	}

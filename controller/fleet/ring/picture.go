@@ -212,12 +212,14 @@ func (p *Picture) addGroup(group *agentv1.KeyspaceGroup, versions map[string]str
 		versions[name], names = version, append(names, name)
 	}
 
-	if k.Name = strings.Join(names, ", "); k.Name == "" {
+	if len(names) == 0 {
 		return
 	}
 	if group.Unnamed > 0 {
-		k.Name += fmt.Sprintf(", %d more", group.Unnamed)
+		names = append(names, fmt.Sprint(group.Unnamed, " more"))
 	}
+
+	k.Name, k.Parts = strings.Join(names, ", "), names
 	p.Keyspaces = append(p.Keyspaces, k)
 }
 

@@ -20,7 +20,7 @@ const (
 	guardFile   = "controller/fleet/move/guard.go"
 	outsideFile = "controller/fleet/rotation/outside.go"
 	askFile     = "agent/survey/question.go"
-	levelFile   = "agent/survey/placement.go"
+	levelFile   = "internal/topology/spread.go"
 	probeFile   = "agent/survey/ring.go"
 
 	sysGates   = "controller/fleet/systemca/gate.go"
@@ -32,13 +32,13 @@ const (
 )
 
 var rotationEdits = []edit{
-	{askFile, `s.here = ring.fewest(n, ms.here)`, `s.here = n`},
-	{askFile, `if q.replication.class == topologyStrategy && q.replication.factors[m.dc] == 0 {`, `if false {`},
+	{askFile, `s.Here = ring.Fewest(n, ms.here)`, `s.Here = n`},
+	{askFile, `if q.replication.class == topology.NetworkTopology && q.replication.factors[m.dc] == 0 {`, `if false {`},
 	{askFile, `if q.ring != nil && levels[0] == cql.LocalQuorum {`, `if false {`},
-	{levelFile, `if sameDC && s.wantedHere > 0 && s.here >= s.wantedHere/2+1 {`, `if sameDC {`},
-	{levelFile, `if sameDC && s.wantedHere > 0 && s.here >= s.wantedHere/2+1 {`, `if false {`},
-	{levelFile, `if s.wanted > 0 && s.all >= s.wanted/2+1 {`, `if s.wanted > 0 {`},
-	{levelFile, `if s.wanted > 0 && s.all >= s.wanted/2+1 {`, `if false {`},
+	{levelFile, `if isMemberHere && (Factor{Replicas: s.WantedHere}).HasQuorum(s.Here) {`, `if isMemberHere {`},
+	{levelFile, `if isMemberHere && (Factor{Replicas: s.WantedHere}).HasQuorum(s.Here) {`, `if false {`},
+	{levelFile, `if (Factor{Replicas: s.Wanted}).HasQuorum(s.All) {`, `if s.Wanted > 0 {`},
+	{levelFile, `if (Factor{Replicas: s.Wanted}).HasQuorum(s.All) {`, `if false {`},
 	{probeFile, `if misasked(err) {`, `if false {`},
 	{probeFile, `e.Code >= 0x2000`, `e.Code >= 0x1000`},
 

@@ -7,12 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-)
 
-// wanted is the least number of replicas whose quorum survives the loss of one.
-const wanted = 3
+	"github.com/cassandra-security-manager/csm/internal/topology"
+)
 
 const alter = "ALTER KEYSPACE system_auth WITH replication = "
 
@@ -42,9 +40,13 @@ func (l Layout) known() bool {
 }
 
 func (l Layout) factor(option string) int {
-	all, _, _ := strings.Cut(l.Options[option], "/") // "3/1" has one transient replica
-	n, _ := strconv.Atoi(all)                        // 0 for an absent option, and for the class
-	return n
+	f, _ := topology.ParseFactor(l.Options[option]) // zero for an absent option, and for the class
+	return f.Replicas
+}
+
+// wanted returns the replicas that a data centre is to have.
+func (l Layout) wanted(datacenter string) int {
+	return topology.UsualFactor(l.Nodes[datacenter]).Replicas
 }
 
 // capacity returns the number of nodes that can hold the replicas of an option.
@@ -82,7 +84,7 @@ func (l Layout) Failures(localReads bool) (out []string) {
 		}
 		if factor > 0 && nodes == 0 {
 			out = append(out, "role changes fail because system_auth names the data centre "+place+", which has no nodes")
-		} else if factor > 0 && nodes <= factor/2 {
+		} else if factor > 0 && !(topology.Factor{Replicas: factor}).HasQuorum(nodes) {
 			out = append(out, fmt.Sprintf("logins and role changes fail because system_auth has nodes for only %d of its %d replicas in %s",
 				nodes, factor, place))
 		}
@@ -109,7 +111,7 @@ func (l Layout) Shortages() (out []string) {
 		if l.Simple() {
 			has = l.factor("replication_factor")
 		}
-		if l.known() && has < min(wanted, l.Nodes[dc]) {
+		if l.known() && has < l.wanted(dc) {
 			out = append(out, fmt.Sprintf("%d for %d nodes in %s", has, l.Nodes[dc], dc))
 		}
 	}
@@ -136,7 +138,7 @@ func (l Layout) Plan() (steps []Step) {
 	for {
 		before := maps.Clone(factors)
 		for dc, has := range before {
-			factors[dc] = max(has, min(has+1, wanted, l.Nodes[dc]))
+			factors[dc] = max(has, min(has+1, l.wanted(dc)))
 		}
 		if maps.Equal(before, factors) {
 			return steps
@@ -165,7 +167,7 @@ func (l Layout) fitDatacenters() (steps []Step, factors map[string]int) {
 func (l Layout) changeStrategy() (steps []Step, factors map[string]int) {
 	total, limit := l.capacity("replication_factor"), 2
 	if l.factor("replication_factor") >= total {
-		limit = wanted
+		limit = topology.UsualReplicas
 	}
 	if !l.Repairable() {
 		steps = []Step{{CQL: fmt.Sprintf("%s{'class': 'SimpleStrategy', 'replication_factor': %d}", alter, total)}}
