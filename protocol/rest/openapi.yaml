@@ -11457,7 +11457,7 @@ components:
           format: int64
           type: integer
         peers:
-          description: addresses at the other end; a current agent lists the first 32
+          description: addresses at the other end; an agent lists the first 32
           items:
             type: string
           type:
@@ -21437,6 +21437,9 @@ components:
             - array
             - "null"
         name:
+          type: string
+        oldestRelease:
+          description: oldest release that may run beside the controller that answers
           type: string
         opens:
           description: what works once the upgrade is finalized

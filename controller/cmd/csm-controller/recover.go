@@ -74,7 +74,8 @@ func recoverCommand() *cobra.Command {
 			g.Say("%s continues alone, era %d. Next: %s", res.Controller, res.Era, next)
 			pairs := recoverPairs(res.RecoverPlan, time.Now())
 			if res.Refused > 0 {
-				pairs.Add("refused", "%d commands at the end of the old log; see `csm audit search --action %s`", res.Refused, conversion.TailRefused.Name)
+				pairs.Add("refused", "%d of the old log's last commands; see `csm audit search --action %s`",
+					res.Refused, conversion.TailRefused.Name)
 			}
 			if res.RolledBack || len(res.EndedAccess.Groups) > 0 {
 				addEndedAccess(&pairs, res.EndedAccess)

@@ -65,7 +65,7 @@ type NodeLinks struct {
 	// count comes from the kernel.
 	Unseen     string       `json:"unseen,omitempty" doc:"why they are not known"`
 	Old        uint32       `json:"old" doc:"how many there are, in both directions"`
-	Peers      []string     `json:"peers,omitempty" doc:"addresses at the other end; a current agent lists the first 32"`
+	Peers      []string     `json:"peers,omitempty" doc:"addresses at the other end; an agent lists the first 32"`
 	PeerCount  int          `json:"peerCount,omitempty" doc:"how many peers there are, if the list is not complete"`
 	Since      time.Time    `json:"sinceTime,omitzero" doc:"end of the reload that the oldest has outlived, by the node's clock"`
 	Recorded   time.Time    `json:"recordTime,omitzero" doc:"end of the newest reload at which they were noted, by the node's clock"`

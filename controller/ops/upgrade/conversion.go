@@ -1,17 +1,26 @@
 package upgrade
 
-import "github.com/cassandra-security-manager/csm/controller/platform/supported"
+import (
+	"slices"
 
-// NeedsConversion reports whether a rolling upgrade to the target release would stop at the first controller, because the
-// state is older than that of a finalized 1.2.0. author is the release of the controller that made p, which cannot know this.
-func (p UpgradePlan) NeedsConversion(author, target string) bool {
+	"github.com/cassandra-security-manager/csm/controller/platform/supported"
+)
+
+// NeedsConversion reports whether a rolling upgrade to the target release would stop at the first controller, because the state
+// is older than that of a finalized 1.2.0. The release that made p cannot know this. running are the controllers' releases.
+func (p UpgradePlan) NeedsConversion(running []string, target string) bool {
+	if p.OldestRelease != "" { // such a controller answers only after the conversion
+		return false
+	}
 	if supported.IsTooOld(target) || supported.IsOldest(target) {
 		return false
 	}
+	if slices.ContainsFunc(running, supported.IsTooOld) {
+		return true
+	}
 
 	// A controller describes only the changes that its own release knows.
-	isFinalized := len(p.Opens) == 0 && p.State != Waiting && p.State != Finalizing
-	return supported.IsTooOld(author) || supported.IsOldest(author) && !isFinalized
+	return len(p.Opens) > 0 || p.State == Waiting || p.State == Finalizing
 }
 
 // ByConversion returns p with the steps of a conversion in place of those of a rolling upgrade. None can be seen as done:

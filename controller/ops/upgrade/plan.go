@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/supported"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
@@ -99,6 +100,8 @@ type UpgradePlan struct {
 	Name    string `json:"name"`
 	State   string `json:"state" enum:"ready,rolling,waiting,finalizing" doc:"ready: none is under way; rolling: some controllers run the old release; waiting: for csm system finalize-upgrade; finalizing: the schema changes"`
 	Version string `json:"version,omitempty" doc:"the new release, as far as it is known"`
+	// OldestRelease is empty in the plan of an earlier release.
+	OldestRelease string `json:"oldestRelease,omitempty" doc:"oldest release that may run beside the controller that answers"`
 	// Since is when State began.
 	Since    time.Time        `json:"sinceTime,omitzero"`
 	Opens    []string         `json:"opens" doc:"what works once the upgrade is finalized"`
@@ -140,8 +143,8 @@ func Make(f Facts) UpgradePlan {
 			done = append(done, c)
 		}
 	}
-	p := UpgradePlan{Name: Name, State: f.Phase, Version: version, Since: f.Since, Opens: append([]string{}, f.Opens...),
-		Copies: append([]UpgradeCopy{}, f.Copies...), Findings: findings(f)}
+	p := UpgradePlan{Name: Name, State: f.Phase, Version: version, OldestRelease: supported.Oldest, Since: f.Since,
+		Opens: append([]string{}, f.Opens...), Copies: append([]UpgradeCopy{}, f.Copies...), Findings: findings(f)}
 	oldAgents := maps.Clone(f.Agents)
 	maps.DeleteFunc(oldAgents, func(v string, _ int) bool { return version != "" && !outdated(v, version) })
 	// Builds without a version cannot be told apart, so their upgrade is never known to be complete.

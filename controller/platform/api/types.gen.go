@@ -2808,7 +2808,7 @@ type NodeLinks struct {
 	Detail     string       `json:"detail,omitzero"`
 	Old        int          `json:"old"`                 // how many there are, in both directions
 	PeerCount  int          `json:"peerCount,omitzero"`  // how many peers there are, if the list is not complete
-	Peers      []string     `json:"peers,omitzero"`      // addresses at the other end; a current agent lists the first 32
+	Peers      []string     `json:"peers,omitzero"`      // addresses at the other end; an agent lists the first 32
 	RecordTime time.Time    `json:"recordTime,omitzero"` // end of the newest reload at which they were noted, by the node's clock
 	Result     string       `json:"result,omitzero"`     // how it ended; done: none was left
 	SinceTime  time.Time    `json:"sinceTime,omitzero"`  // end of the reload that the oldest has outlived, by the node's clock
@@ -4882,14 +4882,15 @@ type UpgradeFinding struct {
 }
 
 type UpgradePlan struct {
-	Copies    []UpgradeCopy    `json:"copies"`   // tables that are copied when the upgrade is finalized
-	Findings  []UpgradeFinding `json:"findings"` // what to mend first
-	Name      string           `json:"name"`
-	Opens     []string         `json:"opens"` // what works once the upgrade is finalized
-	SinceTime time.Time        `json:"sinceTime,omitzero"`
-	State     string           `json:"state"` // ready: none is under way; rolling: some controllers run the old release; waiting: for csm system finalize-upgrade; finalizing: the schema changes (known values: ready, rolling, waiting, finalizing)
-	Steps     []UpgradeStep    `json:"steps"`
-	Version   string           `json:"version,omitzero"` // the new release, as far as it is known
+	Copies        []UpgradeCopy    `json:"copies"`   // tables that are copied when the upgrade is finalized
+	Findings      []UpgradeFinding `json:"findings"` // what to mend first
+	Name          string           `json:"name"`
+	OldestRelease string           `json:"oldestRelease,omitzero"` // oldest release that may run beside the controller that answers
+	Opens         []string         `json:"opens"`                  // what works once the upgrade is finalized
+	SinceTime     time.Time        `json:"sinceTime,omitzero"`
+	State         string           `json:"state"` // ready: none is under way; rolling: some controllers run the old release; waiting: for csm system finalize-upgrade; finalizing: the schema changes (known values: ready, rolling, waiting, finalizing)
+	Steps         []UpgradeStep    `json:"steps"`
+	Version       string           `json:"version,omitzero"` // the new release, as far as it is known
 }
 
 type UpgradeStep struct {

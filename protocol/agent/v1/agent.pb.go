@@ -3086,7 +3086,7 @@ type StoreFacts struct {
 	TruststoreSha256 []byte      `protobuf:"bytes,6,opt,name=truststore_sha256,json=truststoreSha256,proto3" json:"truststore_sha256,omitempty"`
 	// SHA-256 of the leaf's DER; empty when there is none or it cannot be read.
 	LeafSha256 []byte `protobuf:"bytes,7,opt,name=leaf_sha256,json=leafSha256,proto3" json:"leaf_sha256,omitempty"`
-	// When the first certificate between the leaf and its root expires. Agents up to 1.0.0 report the leaf's own end.
+	// When the first certificate between the leaf and its root expires.
 	NotAfter *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=not_after,json=notAfter,proto3" json:"not_after,omitempty"`
 	State    InstallState           `protobuf:"varint,9,opt,name=state,proto3,enum=csm.agent.v1.InstallState" json:"state,omitempty"`
 	// Generation of the target that is installed; 0 when CSM did not write the files.
@@ -3107,7 +3107,7 @@ type StoreFacts struct {
 	KeptAnchorSha256 []byte                 `protobuf:"bytes,149,opt,name=kept_anchor_sha256,json=keptAnchorSha256,proto3" json:"kept_anchor_sha256,omitempty"`
 	// SHA-256 of each root whose peer CA is in the truststore.
 	PeerRoots [][]byte `protobuf:"bytes,220,rep,name=peer_roots,json=peerRoots,proto3" json:"peer_roots,omitempty"`
-	// Absent from agents up to 1.0.0, which also ignore Signing.subject.
+	// Absent unless the store serves only CQL.
 	OtherCa       *OtherCA `protobuf:"bytes,221,opt,name=other_ca,json=otherCa,proto3" json:"other_ca,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -23,7 +23,7 @@ const (
 )
 
 // Controllers tells an agent where the controllers are and which of them take agents. It is sent when a stream opens and when the
-// list changes; it holds at most 4096 bytes, because an agent that does not know it accepts no more.
+// list changes.
 type Controllers struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Places []*ControllerPlace     `protobuf:"bytes,1,rep,name=places,proto3" json:"places,omitempty"`

@@ -119,15 +119,15 @@ func (e *deployment) wantConvertedOnce() {
 	e.t.Helper()
 	e.consistent()
 	e.remembers()
-	e.wantRevocationAndEvents()
+	e.wantRevocationAndEvents(0)
 
 	e.csm("ca", "create-issuer", "next", "--region", "eu-west")
 	e.signs(e.Controllers[0], "next")
 	e.consistent()
 }
 
-// wantRevocationAndEvents checks the revocation in the log's tail, and that the audit log has one conversion without a loss.
-func (e *deployment) wantRevocationAndEvents() {
+// wantRevocationAndEvents checks the revocation in the log's tail, and that the audit log has one conversion with so many refusals.
+func (e *deployment) wantRevocationAndEvents(refused int) {
 	e.t.Helper()
 	name := strings.TrimSpace(e.csm("certificate", "search", released.Leaked, "-o", "name"))
 	for _, c := range e.Controllers {
@@ -138,7 +138,7 @@ func (e *deployment) wantRevocationAndEvents() {
 		}
 	}
 
-	for action, want := range map[string]int{"state.convert": 1, "state.refuse-logged-command": 0, "audit.row-missing": 0} {
+	for action, want := range map[string]int{"state.convert": 1, "state.refuse-logged-command": refused, "audit.row-missing": 0} {
 		var found struct{ Items []any }
 		e.must(json.Unmarshal([]byte(e.csm("audit", "search", "--action", action, "-o", "json")), &found))
 		if len(found.Items) != want {

@@ -78,10 +78,13 @@ func TestARecoveryConvertsAndSaysSo(t *testing.T) {
 	if err != nil || hash == nil || !strings.Contains(out, "converts") {
 		t.Fatalf("got %v and %s, want a plan that names the conversion", err, out)
 	}
-	if out, err := survivor.Command(t.Context(), "recover", "--plan", hash[1]); err != nil {
-		t.Fatalf("recover: %v\n%s", err, out)
+
+	// The tail also begins a rollout. Today's rules grant its claim later than the old ones did, and so refuse its certificate.
+	out, err = survivor.Command(t.Context(), "recover", "--plan", hash[1])
+	if err != nil || !strings.Contains(out, "state.refuse-logged-command") {
+		t.Fatalf("got %v and %s, want a recovery that names the refusal", err, out)
 	}
 
 	e.startAlone(survivor)
-	e.wantRevocationAndEvents()
+	e.wantRevocationAndEvents(1)
 }

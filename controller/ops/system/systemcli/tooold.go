@@ -18,7 +18,7 @@ import (
 
 // readPlanFor returns the plan for an upgrade to a release. It corrects the plan of a controller whose state that release must convert.
 func readPlanFor(s *cli.Session, release string) (upgrade.UpgradePlan, json.RawMessage, error) {
-	p, raw, author, err := cli.GetWithAuthor(s, getUpgrade(release))
+	p, raw, err := cli.Get(s, getUpgrade(release))
 	if err != nil {
 		return p, nil, err
 	}
@@ -27,8 +27,11 @@ func readPlanFor(s *cli.Session, release string) (upgrade.UpgradePlan, json.RawM
 		return p, nil, fmt.Errorf("read the releases of the controllers: %w", err)
 	}
 
-	i := slices.IndexFunc(system.Controllers, func(c api.Controller) bool { return resource.Last(c.Name) == author })
-	if i < 0 || !p.NeedsConversion(system.Controllers[i].Version, release) {
+	var running []string
+	for _, c := range system.Controllers {
+		running = append(running, c.Version)
+	}
+	if !p.NeedsConversion(running, release) {
 		return p, raw, nil
 	}
 

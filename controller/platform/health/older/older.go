@@ -16,9 +16,6 @@ func CutCode(text string) (code string, hasSentence bool) {
 	return code, hasSentence
 }
 
-// LacksReplicas reports whether the error of an agent's range read is Cassandra's Unavailable.
-func LacksReplicas(probeError string) bool { return strings.HasPrefix(probeError, "unavailable") }
-
 // The record of a backup has one text for all its problems. Controllers of all releases write and read these markers in it.
 const (
 	// BackupLost starts the problem of a backup whose file is missing or damaged.
@@ -43,5 +40,5 @@ func ParseBackupProblem(text string) BackupProblem {
 }
 
 // KeepsDailyAuditFiles reports whether an agent's finding audit-retention describes the retention that CSM gives. Agents of 1.2.0 send
-// no field for that.
+// the field for that only if they can read cassandra.yaml.
 func KeepsDailyAuditFiles(message string) bool { return message == tlschange.DailyRetention }
