@@ -41,6 +41,11 @@ func CheckConversion(ctx context.Context, cfg *settings.Config, problems *config
 		ends, err = holder.DescribePendingEnds(ctx, converted, time.Now())
 		return err
 	})
+	if ctx.Err() != nil {
+		problems.Add("data_dir", "holds the state of an earlier release, and the trial of its conversion was stopped",
+			"run this again, and wait; a million certificates take several minutes")
+		return
+	}
 	if err != nil {
 		problems.Add("data_dir", fmt.Sprintf("holds the state of an earlier release, and a trial of its conversion failed: %s", fault.From(err).Message),
 			"correct that; otherwise upgrade to 1.2.0 and finalize first")

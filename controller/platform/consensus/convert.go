@@ -145,7 +145,7 @@ func (n *Node) installState(ctx context.Context) (err error) {
 		return raft.ErrLeadershipLost
 	}
 	meta := &raft.SnapshotMeta{Version: raft.SnapshotVersionMax, Index: last + indexGap, Size: size}
-	return n.raft.Restore(meta, io.NewSectionReader(file, 0, size), DefaultTimeout)
+	return n.raft.Restore(meta, io.NewSectionReader(file, 0, size), 0) // Raft would count the time of a large copy against a timeout
 }
 
 // writeState writes the state with all entries up to last, as a snapshot.

@@ -26,6 +26,11 @@ func Raise(ctx context.Context, dir string, modules []state.Module) error {
 		if isNeeded, err := f.IsBelowFloor(ctx); err != nil || !isNeeded {
 			return err
 		}
+
+		// The steps fill indexes in random order, and SQLite's default cache is 2 MiB. The pragma takes KiB.
+		if _, err := f.Plain.ExecContext(ctx, "PRAGMA cache_size = -131072"); err != nil {
+			return err
+		}
 		return f.RunToFloor(ctx, func() error { return convertAuditRows(ctx, f) })
 	})
 	if err != nil {

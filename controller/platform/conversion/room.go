@@ -9,9 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// The conversion holds up to five copies of the state at once: its own, that copy's write-ahead log, and the snapshot on its
-// way. Raft then begins a segment of its log before it deletes the old ones.
-const copiesAtOnce, segmentBytes = 5, 128 << 20
+// The conversion holds three converted states at once: the snapshot that it writes, Raft's copy of that, and the new state.
+// Each can have twice the old size, because a table is copied. Raft then begins a segment of its log before it deletes the old ones.
+const copiesAtOnce, segmentBytes = 6, 128 << 20
 
 // CheckRoom refuses a conversion of the state in dir that could fill its disk.
 func CheckRoom(dir string) error {
