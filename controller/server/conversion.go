@@ -1,9 +1,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -21,12 +25,14 @@ import (
 // problem, so that a package does not restart one controller while the others still run the old program.
 func CheckConversion(ctx context.Context, cfg *settings.Config, problems *config.Problems) {
 	dir := startup.StateDir(cfg.DataDir)
+	if err := cmp.Or(findUnreadable(dir), findUnreadable(startup.LogDir(cfg.DataDir))); err != nil {
+		problems.Add("data_dir", "holds a file that cannot be read: "+err.Error(), "run this as the controller's user, or correct the owner and the mode")
+		return
+	}
+
 	isNeeded, err := conversion.IsNeeded(ctx, dir, Modules())
-	if fault.HasReason(err, "no-state") {
+	if err != nil { // a start replaces a state that is lost or damaged
 		checkRebuild(cfg.DataDir, problems)
-	} else if err != nil {
-		problems.Add("data_dir", "holds a state of an unknown release: "+fault.From(err).Message,
-			"check the owner, the mode and the free space of "+dir+", and run this as the controller's user")
 	}
 	if !isNeeded {
 		return
@@ -56,10 +62,26 @@ func CheckConversion(ctx context.Context, cfg *settings.Config, problems *config
 		ends = []string{"revokes nothing"}
 	}
 	problems.Add("data_dir", "holds the state of an earlier release. Its conversion cannot be undone, and\n  "+strings.Join(ends, "\n  "),
-		"make a backup, stop all controllers, install this release on each, start all, and then upgrade the agents. Cassandra keeps serving")
+		"upgrade csm and the agents, make a backup, install this release on each controller, stop all, and start all. Cassandra keeps serving")
 }
 
-// checkRebuild reports a lost state that only an earlier release can rebuild from this folder.
+// findUnreadable returns the first refusal of access below dir. Files may come and go, because the controller may run.
+func findUnreadable(dir string) error {
+	return filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		if err == nil {
+			var file *os.File
+			if file, err = os.Open(path); err == nil {
+				return file.Close()
+			}
+		}
+		if errors.Is(err, fs.ErrPermission) {
+			return err
+		}
+		return nil
+	})
+}
+
+// checkRebuild reports a lost or damaged state that only an earlier release can rebuild from this folder.
 func checkRebuild(dataDir string, problems *config.Problems) {
 	if _, err := os.Stat(startup.LogDir(dataDir)); err != nil { // the controller has never run
 		return
@@ -67,6 +89,6 @@ func checkRebuild(dataDir string, problems *config.Problems) {
 	if canRebuild, _ := startup.HasFloorSnapshot(dataDir); canRebuild { // an unreadable snapshot is as good as none
 		return
 	}
-	problems.Add("data_dir", "holds a log, but no state and no snapshot from which this release could rebuild it",
+	problems.Add("data_dir", "holds a log, but no sound state, and no snapshot from which this release could rebuild it",
 		"start the release that wrote the log once; or start this one, and it takes the state of a leader that runs it too")
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"encoding/json"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -8,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server/ports"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -57,6 +60,10 @@ func askReady(address string) string {
 	if answer.StatusCode == http.StatusOK {
 		return ""
 	}
-	body, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10))
-	return answer.Status + " " + string(body)
+
+	var problem rest.Problem
+	if err := json.NewDecoder(io.LimitReader(answer.Body, 4<<10)).Decode(&problem); err != nil { // another program has the port
+		return answer.Status
+	}
+	return fmt.Sprintf("%s (%s)\n  next: %s", problem.Detail, problem.Reason, problem.Remedy)
 }

@@ -26,12 +26,16 @@ func (p UpgradePlan) NeedsConversion(running []string, target string) bool {
 // ByConversion returns p with the steps of a conversion in place of those of a rolling upgrade. None can be seen as done:
 // the plan of a converted system comes from the new release.
 func (p UpgradePlan) ByConversion() UpgradePlan {
-	p.Opens, p.Copies = []string{}, []UpgradeCopy{}
-	p.Findings = append([]UpgradeFinding{{
+	finding := UpgradeFinding{
 		Message: "the state is older than that of a finalized " + supported.Oldest + ", so the controllers cannot be upgraded one at a time",
-		Remedy: "to avoid downtime, run " + supported.Oldest + " on all of them and finalize that upgrade first; " +
-			"otherwise follow the steps below"}}, p.Findings...)
+		Remedy:  "to avoid downtime, first finish the upgrade to " + supported.Oldest + ": `csm system plan-upgrade --release v" + supported.Oldest + "`",
+	}
+	if p.State == Waiting {
+		finding.Remedy = "to avoid downtime, first finalize: `csm system finalize-upgrade --reason REASON --dry-run`"
+	}
+	finding.Remedy += ". Otherwise follow the steps below, of which CSM cannot see any as done"
 
+	p.Opens, p.Copies, p.Findings = []string{}, []UpgradeCopy{}, append([]UpgradeFinding{finding}, p.Findings...)
 	p.Steps = []UpgradeStep{
 		{Title: "Make a backup", State: Now, Commands: []string{makeBackup}},
 		{Title: "Install the new release on each controller, and read what its conversion revokes", State: Later,

@@ -172,7 +172,7 @@ func Make(f Facts) UpgradePlan {
 		p.Steps = append(p.Steps, replace(c, " from "+c.Version))
 	}
 	p.Steps = append(p.Steps,
-		UpgradeStep{Title: "Finalize the upgrade, as soon as you do not want to go back to the old release", State: state(finalized),
+		UpgradeStep{Title: "Finalize the upgrade, as soon as you do not want to go back to " + supported.Oldest, State: state(finalized),
 			Commands: []string{"csm status --verify", "csm system finalize-upgrade --reason REASON --dry-run",
 				"csm system finalize-upgrade --reason REASON --plan HASH"},
 			Wait: "until `csm system plan-upgrade` no longer says that the schema changes"},

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func (a *App) apiCommand() *cobra.Command {
@@ -41,6 +42,9 @@ func (a *App) apiCommand() *cobra.Command {
 			return s.copyStream(q)
 		}
 		ans, err := s.do(q)
+		if fault.HasReason(err, "plan-needed") || fault.HasReason(err, "plan-hash") {
+			return fault.From(err).Do("read the plan by adding ?%s=true to the path; then repeat this command with --plan HASH", plan.Query)
+		}
 		if err != nil {
 			return err
 		}

@@ -88,7 +88,8 @@ func writeSnapshot(store *state.Store, w io.Writer) error {
 func (n *Node) MissingState() *fault.Error {
 	if n.store.IsBelowFloor() {
 		return fault.New(fault.Unavailable, "below-floor", "the state is from an earlier release, and is not converted yet").
-			Do("run this release on all controllers, and the leader converts it; its log says what it waits for. See docs/guides/upgrading.md")
+			Do("the leader converts it once all controllers run this release, and its log says what it waits for. That cannot be undone: " +
+				"if you have no backup, start the earlier release here again. See docs/guides/upgrading.md")
 	}
 	if n.store.Applied() == 0 && n.raft.LastIndex() > 0 {
 		return fault.New(fault.Unavailable, "state-awaited", "this controller has a log but no state, and waits for the leader's").

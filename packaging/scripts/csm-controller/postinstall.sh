@@ -33,15 +33,15 @@ systemctl daemon-reload
 if systemctl --quiet is-active csm-controller.service; then
   why=
   next="When you are ready: systemctl restart csm-controller"
-  if [ -e /etc/csm/no-restart ]; then
-    why="/etc/csm/no-restart exists"
-  elif sed 's/#.*//' /etc/csm/controller.yaml | grep -qw custodians; then
-    why="custodians may have to open the new one"
-  elif ! problems=$(runuser -u csm -- timeout 60 csm-controller config check --quiet 2>/dev/null); then
-    # It tries the conversion of an older state, which can take minutes.
+  if ! problems=$(runuser -u csm -- timeout 60 csm-controller config check --quiet 2>/dev/null); then
+    # First, because it says if a restart would convert an older state. Its trial of that can take minutes.
     why="'csm-controller config check' fails"
     next="Do what it says before you restart the controller:
 ${problems:-run it as the user csm; it may need more than a minute}"
+  elif [ -e /etc/csm/no-restart ]; then
+    why="/etc/csm/no-restart exists"
+  elif sed 's/#.*//' /etc/csm/controller.yaml | grep -qw custodians; then
+    why="custodians may have to open the new one"
   fi
   if [ -n "$why" ]; then
     echo "csm-controller: the old program runs on, because $why. $next"

@@ -32,8 +32,15 @@ func TestAnUnfinalizedSystemIsNotLedIntoARollingUpgrade(t *testing.T) {
 	e.wantPlanOfConversion()
 
 	early.Kill()
+	files, err := filepath.Glob(filepath.Join(early.Data(), "state", "*", "state.db*"))
+	e.must(err)
+	for _, file := range files {
+		e.must(os.Truncate(file, 0))
+	}
+	e.wantRefusal(early, "holds a log, but no sound state", "config", "check")
+
 	e.must(os.RemoveAll(filepath.Join(early.Data(), "state")))
-	e.wantRefusal(early, "holds a log, but no state", "config", "check")
+	e.wantRefusal(early, "holds a log, but no sound state", "config", "check")
 	e.must(early.Start())
 	e.wantRefusal(early, "state-awaited", "ready")
 }

@@ -34,6 +34,7 @@ func restore(a *cli.App) *cobra.Command {
 				Do("choose a ready one from `csm backup list`; for a copy of its file, see `csm-controller backup restore --help`")
 		}
 		text := fmt.Sprintf(`# What was written after entry %d (%s) will be lost, but revocations and ended access stay in force.
+# If you restore with 1.2.0 or earlier, they do not: list them now with csm audit search, and repeat them afterwards.
 # 1. stop every controller:                  systemctl stop csm-controller
 # 2. on %s, set the old folder aside and restore with the recovery share:
 csm-controller reset-identity --dry-run

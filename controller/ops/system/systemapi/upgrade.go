@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/supported"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
@@ -53,8 +54,8 @@ func upgradeConditions(u consensus.Upgrade, now time.Time) []health.Condition {
 	case consensus.UpgradeRolling:
 		c = upgradeRolling.On(upgrade.Name, "an upgrade is under way%s%s", began, missing).Run("csm system plan-upgrade")
 	case consensus.UpgradeWaiting:
-		c = upgradeWaiting.On(upgrade.Name, "the upgrade waits to be finalized%s: until then the old release can be installed "+
-			"again, and new features are not available", began).Run("csm system finalize-upgrade --reason REASON --dry-run")
+		c = upgradeWaiting.On(upgrade.Name, "the upgrade waits to be finalized%s: until then %s can be installed, "+
+			"and new features are not available", began, supported.Oldest).Run("csm system finalize-upgrade --reason REASON --dry-run")
 	case consensus.UpgradeFinalizing:
 		c = upgradeFinalizing.On(upgrade.Name, "the upgrade is being finalized: the schema of the state changes%s", missing).
 			Run("csm system plan-upgrade")

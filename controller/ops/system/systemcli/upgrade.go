@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/supported"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -104,7 +105,7 @@ func planText(p upgrade.UpgradePlan, now time.Time) string {
 func systemFinalize(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "finalize-upgrade", Short: "Enable a new release's features, once every controller runs it",
 		Args: cobra.NoArgs,
-		Long: "Until then the old release can be installed again. Refused while a controller runs the old release or does\n" +
+		Long: "Until then you can go back to " + supported.Oldest + ". Refused while a controller runs the old release or does\n" +
 			"not answer. The controllers change the schema of their state while requests go on; with --wait the command\n" +
 			"returns after that. --dry-run shows what it enables and costs. Repeating it changes nothing.",
 		Example: "  csm system finalize-upgrade --reason 'v1.3 stays' --dry-run\n" +
