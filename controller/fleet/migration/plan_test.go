@@ -24,7 +24,8 @@ func TestAPlansHashCoversNoWords(t *testing.T) {
 	r.must(err)
 	passes, err := json.Marshal(p.Passes)
 	r.must(err)
-	outage := fmt.Sprintf(`{"IsUnknown":true,"Losses":null,"Logins":false,"Small":[%q,%q]}`, p.Passes[0].Nodes[0].Node, p.Passes[0].Nodes[1].Node)
+	outage := fmt.Sprintf(`{"IsUnknown":false,"Losses":["shop at LOCAL_QUORUM","shop at QUORUM"],"Logins":false,"Small":[%q,%q]}`,
+		p.Passes[0].Nodes[0].Node, p.Passes[0].Nodes[1].Node)
 
 	if want := fmt.Sprintf("%x", sha256.Sum256([]byte(string(spec)+string(passes)+outage))); p.Hash != want {
 		t.Errorf("got the hash %s, want %s", p.Hash, want)

@@ -3,6 +3,7 @@ package resttest
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 
@@ -19,7 +20,8 @@ func (c planConfirmer) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	var problem struct{ Reason string }
-	if err := peekJSON(answer, &problem); err != nil || problem.Reason != "plan-needed" {
+	_ = peekJSON(answer, &problem) // another kind of refusal has no reason
+	if problem.Reason != "plan-needed" {
 		return answer, nil
 	}
 
@@ -55,7 +57,7 @@ func (c planConfirmer) repeat(r *http.Request, change func(*http.Request)) (_ *h
 // peekJSON decodes the body of an answer, and leaves it readable.
 func peekJSON(answer *http.Response, into any) error {
 	body, err := io.ReadAll(answer.Body)
-	answer.Body.Close()
+	err = errors.Join(err, answer.Body.Close())
 	answer.Body = io.NopCloser(bytes.NewReader(body))
 	if err != nil {
 		return err

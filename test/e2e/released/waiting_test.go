@@ -68,7 +68,7 @@ func (e *deployment) wantRefusal(c *controllers.Controller, text string, args ..
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
 		if out, err := c.Command(e.t.Context(), args...); err == nil || !strings.Contains(out, text) {
-			return fmt.Errorf("%v: got %v and %s, want a failure with %q", args, err, out, text)
+			return fmt.Errorf("%v: got failed=%t and %s, want a failure with %q", args, err != nil, out, text)
 		}
 		return nil
 	}))
@@ -86,12 +86,12 @@ func TestARecoveryConvertsAndSaysSo(t *testing.T) {
 		t.Fatalf("got %v and %s, want a plan that names the conversion", err, out)
 	}
 
-	// The tail also begins a rollout. Today's rules grant its claim later than the old ones did, and so refuse its certificate.
+	// The tail also begins a rollout. Today's rules plan it differently, and so refuse a node's claim and its certificate.
 	out, err = survivor.Command(t.Context(), "recover", "--plan", hash[1])
 	if err != nil || !strings.Contains(out, "state.refuse-logged-command") {
 		t.Fatalf("got %v and %s, want a recovery that names the refusal", err, out)
 	}
 
 	e.startAlone(survivor)
-	e.wantRevocationAndEvents(1)
+	e.wantRevocationAndEvents(2)
 }
