@@ -150,7 +150,7 @@ func (e examination) serverFindings() (out []doctor.Finding) {
 			f.Runbook = cmp.Or(doctor.Runbook(readinessRunbooks[check]), f.Runbook)
 		case e.status != nil && allReachable(*e.status):
 			f.Message += ". All controllers answer each other, so this address may be outdated or blocked, or that controller waits for a state"
-			f.Next = "csm context set NAME --server …   # if that controller moved or was removed; otherwise run csm-controller ready there"
+			f.Next = "csm context set NAME --server …   # if that controller moved or was removed; otherwise, on its host: csm-controller ready"
 			f.Runbook = doctor.Runbook("controller-moved")
 		}
 		out = append(out, f)
