@@ -1,326 +1,101 @@
 package migration
 
 import (
-	"encoding/hex"
+	"encoding/json"
 	"fmt"
-	"net/netip"
-	"slices"
-	"strconv"
-	"strings"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
-	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-var (
-	started    = events.Type{Name: "migration.start", Severity: events.Medium, Doc: "A migration of a ring began."}
-	controlled = events.Type{Name: "migration.control", Severity: events.Medium, Security: true,
-		Doc: "A migration was paused, resumed, aborted or sent back towards plaintext."}
-	advanced  = events.Type{Name: "migration.advance", Severity: events.Info, Doc: "A migration began a pass, halted or ended."}
-	restarted = events.Type{Name: "migration.restart", Severity: events.Info, Doc: "A node was allowed to call its restart hook."}
-)
+// Every controller runs this file, so it changes only behind a gate.
 
-// Events lists the types of this package's audit events.
-var Events = []events.Type{started, controlled, advanced, restarted, rolesSet}
-
-// maxAllowed bounds the clients that an operator may allow for one pass.
-const maxAllowed = 1024
-
-func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.MigrationReply, error) {
-	s, d := specOf(c.Spec), &draft{}
-	if err := d.readForApply(a.Context(), a.Querier(), s, a.Now); err != nil {
-		return nil, err
-	}
-
-	d.resolve(s)
-	r, passes := d.run, d.passes()
-
-	switch {
-	case len(d.blockers) > 0:
-		return nil, errBlocked(d.blockers[0])
-	case len(passes) == 0 && r.Secure == nil:
-		return nil, fault.New(fault.Refused, "nothing-to-do", "%s has already reached the goal %s", resource.Short(s.Cluster), s.Goal)
-	case d.hash(passes) != hex.EncodeToString(c.PlanHash):
-		return nil, fault.New(fault.Stale, "plan-stale", "the nodes, their settings or the outage have changed since the plan").
-			Do("check it again with `csm migration plan`")
-	}
-	if err := pruneOldest(a, s.Cluster); err != nil {
-		return nil, err
-	}
-	r.name = s.Cluster + "/migrations/" + s.Goal + "-" + strconv.FormatUint(a.Index, 10)
-	r.Creator, r.Reason, r.Created, r.Progress = a.Envelope.GetActor(), a.Envelope.GetReason(), a.Now.UnixMilli(), a.Now.UnixMilli()
-	r.promiseQuorum(d.facts)
-	r.Promise = r.newPromise(d.facts)
-	r.KeepsLogins = r.Promise != nil && !r.namesLoginOutage(d.facts, passes)
-	r.setState(Running, "", a.Now)
-	a.Touch(state.Created, r.name)
-	event := started.On(r.name).With("goal", s.Goal).With("planHash", hex.EncodeToString(c.PlanHash))
-	if r.Secure != nil {
-		event = event.With("skipped", strings.Join(r.Secure.Skipped, " "))
-	}
-	a.Record(event)
-	return r.advanceAndStore(a, nil)
-}
-
-func applyAdvance(a *state.Apply, c *clusterv1.AdvanceMigration) (*clusterv1.MigrationReply, error) {
-	a.Routine()
-	r, err := readRun(a.Context(), a.Querier(), c.Migration)
-	if err != nil || r.Ended != 0 {
-		return &clusterv1.MigrationReply{Migration: c.Migration}, err
-	}
-	a.Touch(state.Updated, r.name)
-	return r.advanceAndStore(a, nil)
-}
-
-func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationReply, error) {
-	r, err := readRun(a.Context(), a.Querier(), c.Migration)
-	if err != nil {
-		return nil, err
-	}
-	// A cluster that was forgotten and created again is a different ring.
-	var superseded bool
-	if err := a.QueryRow(`SELECT EXISTS (SELECT 1 FROM ring_migrations WHERE cluster = ?1 AND started > (SELECT started FROM ring_migrations WHERE name = ?2))
-		OR NOT EXISTS (SELECT 1 FROM clusters WHERE name = ?1 AND created_ms <= ?3)`, r.Spec.Cluster, r.name, r.Created).Scan(&superseded); err != nil {
-		return nil, err
-	}
-	followsLaterRuns := c.Verb == Back && superseded && r.State == Done
-	if c.Verb == Back && r.Ended != 0 {
-		if superseded, err = r.judgeWayBack(a, superseded); err != nil {
-			return nil, err
-		}
-	}
-	if superseded && r.Ended != 0 {
-		return nil, r.errWrongState(c.Verb, "it is not the newest migration of the cluster")
-	}
-	if c.Verb == Back && r.beganWithoutPeerCA() {
-		if err := orders.CheckUnused(a.Context(), a.Querier(), r.Spec.Cluster); err != nil {
-			return nil, err
-		}
-	}
-	a.Touch(state.Updated, r.name)
-	event := controlled.On(r.name).With("verb", c.Verb).With("allowClients", strings.Join(c.AllowClients, " ")).
-		With("restart", strings.Join(c.Restart, " "))
-	if c.QuietMs != nil {
-		event = event.With("quiet", quietOf(c).String())
-	}
-	a.Record(event)
-	return r.advanceAndStore(a, func(f facts) error {
-		err := r.applyVerb(f, c)
-		if err == nil && c.Verb == Back {
-			r.noteGrowth()
-		}
-		if err == nil && followsLaterRuns {
-			r.skipUndonePasses(f)
-		}
-		return err
-	})
-}
-
-func (r *run) errWrongState(verb, why string) error {
-	return fault.New(fault.Refused, "migration-state", "%.16s is not possible for %s: %s", verb, resource.Last(r.name), why).
-		Do("see `csm migration status`")
-}
-
-// applyVerb applies an operator's command.
-func (r *run) applyVerb(f facts, c *clusterv1.SetMigration) error {
-	if len(f.nodes) == 0 { // the run keeps its members for the way back
-		return r.errWrongState(c.Verb, "the cluster has no node")
-	}
-
-	r.followMembership(f)
-	switch {
-	case c.Verb == Back && r.Spec.Goal == Restart:
-		return r.errWrongState(c.Verb, "it changes no settings")
-	case c.Verb == Back && r.Back && r.State != Aborted:
-		return r.errWrongState(c.Verb, "it was already sent back")
-	case c.Verb == Back:
-		r.beginRollback(f)
-	case r.Ended != 0 || c.Verb == Pause && r.State != Running:
-		return r.errWrongState(c.Verb, "it is "+r.State)
-	case c.Verb == Pause:
-		r.setState(Paused, c.Reason, f.now)
-	case c.Verb == Abort:
-		r.setState(Aborted, c.Reason, f.now)
-	case c.Verb == Resume:
-		return r.resume(f, c)
-	default:
-		return fault.New(fault.Invalid, "bad-verb", "%.16q is not a verb of a migration", c.Verb)
-	}
-	return nil
-}
-
-// beginRollback abandons the current pass and starts the rollback.
-func (r *run) beginRollback(f facts) {
-	if r.Back { // an aborted rollback continues where it stopped
-		r.retryFailed(f)
-		return
-	}
-	r.turnBack()
-	r.setRunning(f)
-}
-
-// turnBack lets the way back begin where the nodes are. A node that may be restarting keeps its step, so that its end is seen.
-func (r *run) turnBack() {
-	r.Back, r.Turning, r.Handshake, r.Watched, r.Listed, r.Allowed = true, true, false, 0, 0, nil
-	for _, m := range r.members {
-		if m.Until == 0 {
-			m.Step = 0
-		}
-	}
-}
-
-func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
-	isPlain := len(c.AllowClients)+len(c.Restart) == 0 && c.QuietMs == nil
-	if r.State == Running && isPlain && !r.acceptOutages(f) {
-		return r.errWrongState(c.Verb, "it is running")
-	}
-	if c.QuietMs != nil {
-		if err := r.shortenQuiet(quietOf(c)); err != nil {
-			return err
-		}
-	}
-	if r.Turning && len(c.Restart) > 0 {
-		return r.errWrongState("--restart", "the first pass back has not begun")
-	}
-	for _, client := range c.AllowClients {
-		network, err := f.networkOf(client)
-		if err != nil {
-			return err
-		}
-		if !slices.Contains(r.Allowed, network) {
-			r.Allowed = append(r.Allowed, network)
-		}
-	}
-	if len(r.Allowed) > maxAllowed {
-		return fault.New(fault.Invalid, "bad-client", "more than %d clients are allowed", maxAllowed).Do("name networks, such as 10.1.0.0/16")
-	}
-	for _, name := range c.Restart {
-		m := r.member(r.Spec.Cluster + "/nodes/" + name)
-		if m == nil {
-			return fault.New(fault.NotFound, "no-node", "%s has no node %.63q", resource.Short(r.Spec.Cluster), name).Do("see `csm node list`")
-		}
-		if m.Done {
-			m.Done, m.Force, m.Step = false, true, 0
-		} else if !f.isPod(m.node) { // its restart in this pass serves
-			m.Force = true
-		}
-	}
-	r.retryFailed(f)
-	return nil
-}
-
-func quietOf(c *clusterv1.SetMigration) time.Duration {
-	return time.Duration(c.GetQuietMs()) * time.Millisecond
-}
-
-// shortenQuiet refuses a longer period, because the watches that have ended would not have had it.
-func (r *run) shortenQuiet(quiet time.Duration) error {
-	if quiet < 0 || quiet > r.Spec.Quiet {
-		return fault.New(fault.Invalid, "bad-quiet", "the quiet period must be between 0s and its present %s", exactly(r.Spec.Quiet)).
-			Do("for a longer one, abort and start again")
-	}
-
-	r.Spec.Quiet = quiet
-	return nil
-}
-
-// retryFailed gives a new step to each node that failed or drifted.
-func (r *run) retryFailed(f facts) {
-	for _, m := range r.members {
-		if n := f.node(m.node); m.Done && r.hasDrifted(m, n) || phaseOf(m, n) == agentv1.StepPhase_STEP_PHASE_FAILED {
-			m.Done, m.Step, m.Until = false, 0, 0
-		}
-	}
-	r.setRunning(f)
-}
-
-func (r *run) setRunning(f facts) {
-	r.setState(Running, "", f.now)
-	r.Progress, r.RepairsRack = f.now.UnixMilli(), ""
-	r.requestHealth(f)
-}
-
-func (f facts) networkOf(client string) (string, error) {
-	if a, err := netip.ParseAddr(client); err == nil {
-		client = fmt.Sprintf("%s/%d", a.Unmap(), a.Unmap().BitLen())
-	}
-	p, err := netip.ParsePrefix(client)
-	switch {
-	case client == allClients, client == medusa && f.isRelease13:
-		return client, nil
-	case err != nil:
-		return "", fault.New(fault.Invalid, "bad-client", "%.64q is not an address or a network", client).Do("write 10.1.2.3, 10.1.0.0/16 or all")
-	}
-	return p.Masked().String(), nil
-}
-
-// advanceAndStore calls change unless it is nil, advances the run, records audit events and stores the result.
-func (r *run) advanceAndStore(a *state.Apply, change func(facts) error) (*clusterv1.MigrationReply, error) {
-	f, err := readFacts(a.Context(), a.Querier(), r.Spec, a.Now)
-	if err != nil {
-		return nil, err
-	}
-	f.index = a.Index
-	reached := r.milestones()
-	if change != nil {
-		if err := change(f); err != nil {
-			return nil, err
-		}
-	}
-	before, leave := r.auditValues(), map[string]int64{}
-	for _, m := range r.members {
-		leave[m.node] = m.Until
-	}
-	if r.advance(f); *f.clientsErr != nil {
-		return nil, *f.clientsErr
-	}
-	if after := r.auditValues(); after["state"] != before["state"] || after["level"] != before["level"] {
-		a.Record(advanced.On(r.name).Changed(before, after))
-	}
-	for _, m := range r.members {
-		if m.Until > leave[m.node] {
-			a.Record(restarted.On(m.node).With("migration", r.name))
-		}
-	}
-	if err := r.declare(a, f, reached); err != nil {
-		return nil, err
-	}
-	if r.Look == a.Index {
-		if _, err := fleet.AskHealth(a, r.Spec.Cluster); err != nil && r.Ended == 0 {
-			return nil, err
-		}
-	}
-	if r.Ended != 0 {
-		if err := forgetUnusedStores(a, f); err != nil {
-			return nil, err
-		}
-	}
-	return &clusterv1.MigrationReply{Migration: r.name}, r.write(a)
-}
-
-func (r *run) auditValues() events.Values {
-	return events.Values{"state": r.State, "level": strconv.Itoa(r.Level), "note": r.Note}
-}
-
-// forgetUnusedStores stops tracking the stores of plaintext nodes. They are never renewed, so they would raise alerts.
-func forgetUnusedStores(a *state.Apply, f facts) error {
-	for i := range f.nodes {
-		if isPlaintext(f.nodes[i]) {
-			if err := move.ForgetStores(a, f.nodes[i].Node); err != nil {
-				return err
+// storeResult stores what the leader has decided.
+func storeResult(a *state.Apply, r *result) (*clusterv1.MigrationReply, error) {
+	for _, name := range r.Pruned {
+		for _, rows := range []string{"migration_members WHERE migration", "ring_migrations WHERE name"} {
+			if _, err := a.Exec(`DELETE FROM `+rows+` = ?`, name); err != nil {
+				return nil, fmt.Errorf("delete %s: %w", name, err)
 			}
 		}
 	}
+	if err := writeProtections(a, r); err != nil {
+		return nil, err
+	}
+
+	if r.AsksHealth {
+		if _, err := fleet.AskHealth(a, r.Cluster); err != nil && r.EndMs == 0 { // a run must be able to end without its cluster
+			return nil, err
+		}
+	}
+	for _, node := range r.PlaintextNodes {
+		if err := move.ForgetStores(a, node); err != nil {
+			return nil, err
+		}
+	}
+
+	return &clusterv1.MigrationReply{Migration: r.Migration}, writeRun(a, r)
+}
+
+func writeProtections(a *state.Apply, r *result) error {
+	if r.Lowering != nil {
+		if err := protection.Lower(a, r.Cluster, r.Lowering.Names); err != nil {
+			return err
+		}
+	}
+
+	for _, raising := range r.Raisings {
+		var model tlschange.Settings
+		if err := json.Unmarshal([]byte(raising.Model), &model); err != nil {
+			return fmt.Errorf("decode the settings to repair: %w", err)
+		}
+		if err := protection.Raise(a, r.Cluster, raising.Names, model, raising.Actor, raising.Reason); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+// writeRun stores a run, its members and their targets.
+func writeRun(a *state.Apply, r *result) error {
+	if r.Run == "" {
+		return nil
+	}
+	if _, err := a.Exec(`INSERT INTO ring_migrations VALUES (?1, ?2, ?3, ?5, ?4, ?5)
+		ON CONFLICT (name) DO UPDATE SET run = ?3, end_ms = ?4, revision = ?5`, r.Migration, r.Cluster, r.Run, r.EndMs, a.Index); err != nil {
+		return fmt.Errorf("write %s: %w", r.Migration, err)
+	}
+	if r.EndMs != 0 {
+		a.Touch(state.Signalled, record.RunEndSignal)
+	}
+
+	for node, value := range eachRow(r.Members) {
+		if err := writeMember(a, r.Migration, node, value); err != nil {
+			return fmt.Errorf("write the member %s: %w", node, err)
+		}
+	}
+	for node, value := range eachRow(r.Targets) {
+		if err := nodetarget.Write(a, node, value); err != nil {
+			return fmt.Errorf("write the target of %s: %w", node, err)
+		}
+	}
+	return nil
+}
+
+func writeMember(a *state.Apply, migration, node string, value []byte) (err error) {
+	if value == nil {
+		_, err = a.Exec(`DELETE FROM migration_members WHERE migration = ? AND node = ?`, migration, node)
+	} else {
+		_, err = a.Exec(`INSERT OR REPLACE INTO migration_members VALUES (?, ?, ?)`, migration, node, string(value))
+	}
+	return err
 }
 
 // AbortRestored ends the cluster's migration. Its pass may be behind the nodes, so continuing could turn plaintext back on.
@@ -333,7 +108,12 @@ func AbortRestored(a *state.Apply, cluster, note string) error {
 	r := runs[0]
 	r.setState(Aborted, note, a.Now)
 	a.Touch(state.Updated, r.name)
-	return r.write(a)
+
+	out, err := r.result(a.Context(), a.Querier())
+	if err != nil {
+		return err
+	}
+	return writeRun(a, out)
 }
 
 // Gate implements move.Gates.

@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -19,13 +20,14 @@ func (r *run) milestones() milestones {
 }
 
 // declare makes the cluster's required protections follow the run.
-func (r *run) declare(a *state.Apply, f facts, before milestones) error {
+func (r *run) declare(out *result, f facts, before milestones) {
 	now := r.milestones()
 	if now == before || r.Spec.Goal == Restart || len(r.members) == 0 {
-		return nil
+		return
 	}
 	if now.back && !before.back {
-		return protection.Lower(a, r.Spec.Cluster, r.undone())
+		out.Lowering = &resultsv1.MigrationResult_Lowering{Names: slices.Compact(slices.Sorted(slices.Values(r.undone())))}
+		return
 	}
 
 	names := f.cluster.Available(r.promised())
@@ -34,14 +36,14 @@ func (r *run) declare(a *state.Apply, f facts, before milestones) error {
 	} else if !now.finished { // the role cassandra is retired last, which may be days later
 		names = slices.DeleteFunc(names, func(name string) bool { return name == tlschange.NoDefaultPassword })
 	}
-	if len(names)+len(f.required) == 0 {
-		return nil
+	if len(names)+len(f.required) > 0 {
+		r.raise(out, names) // without names, it updates only the values that a repair writes
 	}
-	return r.raise(a, names) // without names, it updates only the values that a repair writes
 }
 
-func (r *run) raise(a *state.Apply, names []string) error {
-	return protection.Raise(a, r.Spec.Cluster, names, r.model(), r.Creator, r.Reason)
+func (r *run) raise(out *result, names []string) {
+	out.Raisings = append(out.Raisings,
+		&resultsv1.MigrationResult_Raising{Names: names, Model: toJSON(r.model()), Actor: r.Creator, Reason: r.Reason})
 }
 
 // undone returns the protections that a rollback gives up.
@@ -84,13 +86,14 @@ func (m Migrations) InheritProtections(ctx context.Context) error {
 	return nil
 }
 
-func applyInherit(a *state.Apply, c *clusterv1.InheritProtections) (*clusterv1.MigrationReply, error) {
-	declared, err := protection.Read(a.Context(), a.Querier(), c.Cluster)
+func decideInherit(in *state.Deciding, c *clusterv1.InheritProtections) (*result, error) {
+	out := &result{Cluster: c.Cluster}
+	declared, err := protection.Read(in.Context(), in.Querier(), c.Cluster)
 	if err != nil || declared.Time != 0 {
-		return &clusterv1.MigrationReply{}, err
+		return out, err
 	}
 
-	runs, err := readHistory(a.Context(), a.Querier(), c.Cluster)
+	runs, err := readHistory(in.Context(), in.Querier(), c.Cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -102,9 +105,7 @@ func applyInherit(a *state.Apply, c *clusterv1.InheritProtections) (*clusterv1.M
 		}
 
 		secured = true
-		if err := r.raise(a, r.promised()); err != nil {
-			return nil, err
-		}
+		r.raise(out, r.promised())
 	}
-	return &clusterv1.MigrationReply{}, nil
+	return out, nil
 }

@@ -64,20 +64,19 @@ func (r *run) isAddingLogins() bool {
 	return r.turnsOn(StageLogins) && r.passInProgress()
 }
 
-func applyFailedLogins(a *state.Apply, c *clusterv1.RecordFailedLogins) (*clusterv1.MigrationReply, error) {
-	a.Routine()
-	reply := &clusterv1.MigrationReply{Migration: c.Migration}
+func decideFailedLogins(in *state.Deciding, c *clusterv1.RecordFailedLogins) (*result, error) {
+	in.Routine()
 
-	r, err := readRun(a.Context(), a.Querier(), c.Migration)
+	r, err := readRun(in.Context(), in.Querier(), c.Migration)
 	if err != nil || !r.isAddingLogins() {
-		return reply, err
+		return &result{Migration: c.Migration}, err
 	}
 
 	for _, l := range c.Logins {
-		r.Secure.noteFailedLogin(failedLogin{Address: l.Address, Role: l.Role, Node: c.Node, First: a.Now.UnixMilli(), Last: a.Now.UnixMilli()})
+		r.Secure.noteFailedLogin(failedLogin{Address: l.Address, Role: l.Role, Node: c.Node, First: in.Now.UnixMilli(), Last: in.Now.UnixMilli()})
 	}
-	a.Touch(state.Updated, r.name)
-	return reply, r.write(a)
+	in.Touch(state.Updated, r.name)
+	return r.result(in.Context(), in.Querier())
 }
 
 // noteFailedLogin keeps one entry for each address, oldest first.

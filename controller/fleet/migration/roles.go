@@ -174,8 +174,8 @@ func (r *run) roleWork(f facts, logins RingLogins, actor string) (w RoleWork, er
 	return w, nil
 }
 
-func applyRoles(a *state.Apply, c *clusterv1.RecordMigrationRoles) (*clusterv1.MigrationReply, error) {
-	r, err := readRun(a.Context(), a.Querier(), c.Migration)
+func decideRoles(in *state.Deciding, c *clusterv1.RecordMigrationRoles) (*result, error) {
+	r, err := readRun(in.Context(), in.Querier(), c.Migration)
 	if err != nil {
 		return nil, err
 	}
@@ -183,18 +183,18 @@ func applyRoles(a *state.Apply, c *clusterv1.RecordMigrationRoles) (*clusterv1.M
 	if s == nil || r.Ended != 0 {
 		return nil, r.errWrongState("setLogins", "it is "+r.State)
 	}
-	a.Touch(state.Updated, r.name)
+	in.Touch(state.Updated, r.name)
 	event := rolesSet.On(r.name).With("roles", strings.Join(c.Created, " ")).With("retired", strconv.FormatBool(c.Finished && s.runs(StageRetire)))
-	if !a.InForce(state.Release13) { // since then, this planned step pages no one
+	if !in.InForce(state.Release13) { // since then, this planned step pages no one
 		event.Severity = events.High
 	}
-	a.Record(event)
+	in.Record(event)
 
 	areFirst := !s.RolesWritten
-	s.RolesWritten, s.RolesFinished, r.Progress = true, s.RolesFinished || c.Finished, a.Now.UnixMilli()
+	s.RolesWritten, s.RolesFinished, r.Progress = true, s.RolesFinished || c.Finished, in.Now.UnixMilli()
 	s.Created, s.Covered = union(s.Created, c.Created, maxCreated), union(s.Covered, c.Covered, maxCovered)
 
-	return r.advanceAndStore(a, func(f facts) error {
+	return r.advanceWith(in, func(f facts) error {
 		if f.hasLogins && areFirst { // earlier answers lack the new replicas, or the agents' login
 			r.requestHealth(f)
 		}
@@ -208,8 +208,8 @@ func (m Migrations) TakeOver(ctx context.Context, name, reason, actor string) er
 	return err
 }
 
-func applyTakeOver(a *state.Apply, c *clusterv1.TakeOverMigration) (*clusterv1.MigrationReply, error) {
-	r, err := readRun(a.Context(), a.Querier(), c.Migration)
+func decideTakeOver(in *state.Deciding, c *clusterv1.TakeOverMigration) (*result, error) {
+	r, err := readRun(in.Context(), in.Querier(), c.Migration)
 	if err != nil {
 		return nil, err
 	}
@@ -217,10 +217,10 @@ func applyTakeOver(a *state.Apply, c *clusterv1.TakeOverMigration) (*clusterv1.M
 		return nil, r.errWrongState("takeOver", "it needs no passwords")
 	}
 
-	a.Touch(state.Updated, r.name)
-	a.Record(controlled.On(r.name).With("verb", "takeOver").With("from", r.Creator))
-	r.Creator = a.Envelope.GetActor()
-	return &clusterv1.MigrationReply{Migration: r.name}, r.write(a)
+	in.Touch(state.Updated, r.name)
+	in.Record(controlled.On(r.name).With("verb", "takeOver").With("from", r.Creator))
+	r.Creator = in.Envelope.GetActor()
+	return r.result(in.Context(), in.Querier())
 }
 
 // union adds role names up to a limit. A role that does not fit blocks its clients' gate, which is the safe side.

@@ -7,9 +7,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // The columns run and member hold JSON. The table is not called migrations, because package state uses that name for
@@ -44,13 +42,13 @@ func Module() state.Module {
 		Alterations: []state.Alteration{{Number: 9670}, {Number: 9750}, {Number: 9960}, {Number: 9975},
 			{Number: 10020}, {Number: 10040}, {Number: 10060}, {Number: 10070}},
 		Commands: func(r *state.Registry) {
-			state.Handle(r, applyStart)
-			state.Handle(r, applyAdvance)
-			state.Handle(r, applySet)
-			state.Handle(r, applyRoles)
-			state.Handle(r, applyFailedLogins)
-			state.Handle(r, applyInherit)
-			state.Handle(r, applyTakeOver)
+			state.HandleDecided(r, decideStart, storeResult)
+			state.HandleDecided(r, decideAdvance, storeResult)
+			state.HandleDecided(r, decideSet, storeResult)
+			state.HandleDecided(r, decideRoles, storeResult)
+			state.HandleDecided(r, decideFailedLogins, storeResult)
+			state.HandleDecided(r, decideInherit, storeResult)
+			state.HandleDecided(r, decideTakeOver, storeResult)
 		},
 		TenantData: []state.TenantData{{Tables: "ring_migrations.name migration_members.node migration_targets.node",
 			Readable: "Migrations to mutual TLS, with their reasons"}},
@@ -141,56 +139,16 @@ func readRun(ctx context.Context, q state.Querier, name string) (*run, error) {
 	return runs[0], nil
 }
 
-// write stores a run, its members and their targets.
-func (r *run) write(a *state.Apply) error {
-	if _, err := a.Exec(`INSERT INTO ring_migrations VALUES (?1, ?2, ?3, ?5, ?4, ?5)
-		ON CONFLICT (name) DO UPDATE SET run = ?3, end_ms = ?4, revision = ?5`, r.name, r.Spec.Cluster, toJSON(r), r.Ended,
-		a.Index); err != nil {
-		return err
-	}
-
-	stored, targets := map[string]member{}, map[string]*agentv1.MigrationTarget{}
-	for _, m := range r.stored {
-		if stored[m.node] = m; r.member(m.node) != nil {
-			continue
-		}
-		if _, err := a.Exec(`DELETE FROM migration_members WHERE migration = ? AND node = ?`, r.name, m.node); err != nil {
-			return err
-		}
-		targets[m.node] = nil
-	}
-
-	for _, m := range r.members {
-		if targets[m.node] = r.targetOf(m); stored[m.node] == *m {
-			continue
-		}
-		if _, err := a.Exec(`INSERT OR REPLACE INTO migration_members VALUES (?, ?, ?)`, r.name, m.node, toJSON(m)); err != nil {
-			return err
-		}
-	}
-
-	if r.Ended != 0 {
-		a.Touch(state.Signalled, record.RunEndSignal)
-	}
-
-	r.stored = r.copyMembers()
-	return nodetarget.Write(a, r.Spec.Cluster, targets)
-}
-
-// pruneOldest deletes the oldest migrations of a cluster, to make room for a new one.
-func pruneOldest(a *state.Apply, cluster string) error {
-	old, err := state.Collect(a.Context(), a.Querier(), state.Text,
+// chooseOldest returns the migrations of a cluster to delete, to make room for a new one.
+func chooseOldest(in *state.Deciding, cluster string) ([]string, error) {
+	old, err := state.Collect(in.Context(), in.Querier(), state.Text,
 		`SELECT name FROM ring_migrations WHERE cluster = ? ORDER BY started DESC LIMIT -1 OFFSET ?`, cluster, keepMigrations-1)
 	if err == nil {
-		old, err = withoutUndoable(a, cluster, old)
+		old, err = withoutUndoable(in, cluster, old)
 	}
+
 	for _, name := range old {
-		for _, rows := range []string{"migration_members WHERE migration", "ring_migrations WHERE name"} {
-			if _, err := a.Exec(`DELETE FROM `+rows+` = ?`, name); err != nil {
-				return err
-			}
-		}
-		a.Touch(state.Deleted, name)
+		in.Touch(state.Deleted, name)
 	}
-	return err
+	return old, err
 }

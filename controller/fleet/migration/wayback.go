@@ -23,8 +23,8 @@ func undoableRuns(newestFirst []*run) []*run {
 }
 
 // judgeWayBack decides whether an ended run may go back.
-func (r *run) judgeWayBack(a *state.Apply, hasSuccessor bool) (superseded bool, err error) {
-	runs, err := readHistory(a.Context(), a.Querier(), r.Spec.Cluster)
+func (r *run) judgeWayBack(in *state.Deciding, hasSuccessor bool) (superseded bool, err error) {
+	runs, err := readHistory(in.Context(), in.Querier(), r.Spec.Cluster)
 	if err != nil {
 		return false, err
 	}
@@ -88,12 +88,12 @@ func (r *run) skipUndonePasses(f facts) {
 }
 
 // withoutUndoable removes from names the runs that the cluster's way back needs.
-func withoutUndoable(a *state.Apply, cluster string, names []string) ([]string, error) {
+func withoutUndoable(in *state.Deciding, cluster string, names []string) ([]string, error) {
 	if len(names) == 0 {
 		return names, nil
 	}
 
-	runs, err := readHistory(a.Context(), a.Querier(), cluster)
+	runs, err := readHistory(in.Context(), in.Querier(), cluster)
 	if err != nil {
 		return nil, fmt.Errorf("read the migrations of %s: %w", cluster, err)
 	}

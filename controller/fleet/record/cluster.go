@@ -39,7 +39,7 @@ func ScopeKind(scope string) string {
 }
 
 // ScopeExists refuses a scope that does not exist, so that a mistyped freeze does not appear to succeed.
-func ScopeExists(a *state.Apply, scope string) error {
+func ScopeExists(a state.Reading, scope string) error {
 	var n int
 	var err error
 	missing := NoTenant
@@ -48,10 +48,10 @@ func ScopeExists(a *state.Apply, scope string) error {
 		return nil
 	case "node":
 		missing = NoNode
-		err = a.QueryRow(`SELECT count(*) FROM nodes WHERE name = ?`, scope).Scan(&n)
+		err = a.Querier().QueryRowContext(a.Context(), `SELECT count(*) FROM nodes WHERE name = ?`, scope).Scan(&n)
 	case "cluster":
 		missing = NoCluster
-		err = a.QueryRow(`SELECT count(*) FROM clusters WHERE name = ?`, scope).Scan(&n)
+		err = a.Querier().QueryRowContext(a.Context(), `SELECT count(*) FROM clusters WHERE name = ?`, scope).Scan(&n)
 	default:
 		if scope == resource.Tenant(resource.DefaultTenant) {
 			return nil

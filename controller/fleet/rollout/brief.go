@@ -24,14 +24,14 @@ const (
 	maxWave      = 999_999
 )
 
-// factsInApply returns facts that lead to the same decisions as those of factsOf. Where possible it reads only a subset
+// decisiveFacts returns facts that lead to the same decisions as those of factsOf. Where possible it reads only a subset
 // of the nodes.
-func factsInApply(a *state.Apply, r row) (Facts, sources, error) {
-	f, from, ok, err := subsetFacts(a.Context(), a.Querier(), r, a.Now)
+func decisiveFacts(ctx context.Context, q state.Querier, r row, now time.Time) (Facts, sources, error) {
+	f, from, ok, err := subsetFacts(ctx, q, r, now)
 	if ok || err != nil {
 		return f, from, err
 	}
-	return factsOf(a.Context(), a.Querier(), r, a.Now)
+	return factsOf(ctx, q, r, now)
 }
 
 // subsetFacts returns the facts of only those nodes that can affect a decision. ok is false between two waves and after

@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/test/harness/fleettables"
@@ -78,11 +79,12 @@ type member struct {
 // owner begins a rollout inside Apply, and excuses members, as package rotation does.
 func owner() state.Module {
 	return state.Module{Name: "owner", Commands: func(r *state.Registry) {
-		state.Handle(r, func(a *state.Apply, c *clusterv1.StartRotation) (*clusterv1.StartRotationReply, error) {
+		state.HandleDecided(r, func(in *state.Deciding, c *clusterv1.StartRotation) (*resultsv1.RolloutStart, error) {
 			s := rollout.DefaultSpec(c.Cluster, rollout.Renew)
 			s.Owner = c.Cluster + "/rotations/r1"
-			name, err := rollout.Begin(a, s)
-			return &clusterv1.StartRotationReply{Name: name}, err
+			return rollout.DecideStart(in, s)
+		}, func(a *state.Apply, start *resultsv1.RolloutStart) (*clusterv1.StartRotationReply, error) {
+			return &clusterv1.StartRotationReply{Name: start.Rollout}, rollout.Begin(a, start)
 		})
 		state.Handle(r, func(a *state.Apply, c *clusterv1.PruneHistory) (*clusterv1.PrunedHistory, error) {
 			n, err := rollout.PruneOne(a, strings.Fields(a.Envelope.Reason))
@@ -104,6 +106,7 @@ func newWorld(t testing.TB, racks ...string) *world {
 		return [][]byte{[]byte("anchor")}, nil
 	})
 	w.rollouts = rollout.New(w.log.Store, w.log, w.log.Clock)
+	w.log.OnSignal(t, rollout.StepSignal, w.rollouts.Watch)
 	if _, err := w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: old}, ann); err != nil {
 		t.Fatal(err)
 	}

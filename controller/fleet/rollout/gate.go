@@ -51,7 +51,7 @@ func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
 	case storeDone, storeGone:
 		return false, nil
 	}
-	f, _, err := factsInApply(a, *r)
+	f, _, err := decisiveFacts(a.Context(), a.Querier(), *r, a.Now)
 	if err != nil {
 		return false, err
 	}
@@ -112,7 +112,7 @@ func describeReasons(reasons []Reason) string {
 	return strings.Join(out, "; ")
 }
 
-// Moved records the outcome and advances the rollout in the same transaction.
+// Moved records the outcome, and lets the rollout advance.
 func (Gate) Moved(a *state.Apply, m move.Moving) error {
 	r, err := liveRow(a.Context(), a.Querier(), m.Cluster)
 	if err != nil || r == nil {

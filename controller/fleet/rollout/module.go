@@ -15,8 +15,8 @@ func Module() state.Module {
 		},
 		Migrations: []state.Migration{{Number: 560, SQL: schema}},
 		Commands: func(r *state.Registry) {
-			state.Handle(r, applyStart)
-			state.Handle(r, applyAdvance)
+			state.HandleDecided(r, decideStart, storeStart)
+			state.HandleDecided(r, decideAdvance, storeStep)
 			state.Handle(r, applySet)
 		},
 		TenantData: []state.TenantData{{Tables: "rollouts.name rollout_waves.rollout rollout_stores.rollout",

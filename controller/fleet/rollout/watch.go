@@ -13,8 +13,7 @@ import (
 // MaxCached is the most rings that a loop checks with state.ViewCached. With more, they would evict each other's cached lists.
 const MaxCached = 12
 
-// Watch advances each active rollout whose decision has changed. The leader calls it periodically, because neither the
-// passing of time nor an agent's report advances a rollout.
+// Watch advances each active rollout whose decision has changed. The leader calls it after StepSignal, and periodically.
 func (r *Rollouts) Watch(ctx context.Context) error {
 	names, err := state.Select(ctx, r.read, state.Text, `SELECT name FROM rollouts WHERE end_ms = 0 ORDER BY name`)
 	for _, name := range names {

@@ -151,6 +151,7 @@ func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.
 	}
 	w.log = open(t, fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
 		fleet.Module(gates...), joining.Module(), podJoins(), rollout.Module(), rotation.ModuleWithout(without, waves))...)
+	w.log.OnSignal(t, rollout.StepSignal, rollout.New(w.log.Store, w.log, w.log.Clock).Watch)
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	w.must(err)
 	ring := keyring.New(w.log.Store, w.log, kek, "csm1")

@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 )
 
 // Rollouts implements Waves with package rollout and its defaults for each kind.
@@ -26,7 +27,12 @@ func (Rollouts) Begin(a *state.Apply, w Wave) (string, error) {
 	for _, n := range w.Members {
 		s.Nodes = append(s.Nodes, shortName(n))
 	}
-	return rollout.Begin(a, s)
+
+	start, err := state.DecideInApply(a, func(in *state.Deciding) (*resultsv1.RolloutStart, error) { return rollout.DecideStart(in, s) })
+	if err != nil {
+		return "", err
+	}
+	return start.Rollout, rollout.Begin(a, start)
 }
 
 // Set pauses, resumes or aborts a rollout. It does nothing if the rollout has ended or is aborting.

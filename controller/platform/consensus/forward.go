@@ -151,7 +151,7 @@ func (n *Node) connected(ctx context.Context, addr string, patience time.Duratio
 
 // forward hands the envelope to the leader.
 func (n *Node) forward(ctx context.Context, e *clusterv1.Envelope) attempt {
-	e.Stamp = nil
+	e.Stamp, e.Decision = nil, nil
 	raw, err := proto.Marshal(e)
 	if err != nil {
 		return attempt{class: refused, why: fault.Wrap(err, fault.Invalid, "bad-envelope", "the command cannot be encoded")}

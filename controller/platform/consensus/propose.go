@@ -202,6 +202,9 @@ func (n *Node) append(ctx context.Context, e *clusterv1.Envelope) attempt {
 	if e.Stamp.AsTime().After(e.Deadline.AsTime()) {
 		return missed(notApplied, "deadline-passed", "the deadline of the write passed before it reached the log")
 	}
+	if n.store.NeedsDecision(e) {
+		return n.appendDecided(ctx, e, deadline)
+	}
 	size := int64(len(e.Command)+len(e.Sealed)) + 512
 	if err := n.appending.Acquire(ctx, size); err != nil {
 		return missed(notApplied, "overloaded", "more than %d MiB of writes wait at the leader", MaxInFlight>>20)
@@ -262,6 +265,8 @@ func attemptOf(response any, err error) attempt {
 		return classify(err)
 	case o == nil:
 		return missed(unknown, "no-outcome", "the state machine gave no outcome (%T)", response)
+	case o.GetFault().GetReason() == state.DecisionStale:
+		return attempt{class: notApplied, why: state.DecodeFault(o.Fault)}
 	case o.GetFault().GetCode() == uint32(fault.Unknown):
 		return attempt{class: unknown, why: state.DecodeFault(o.Fault)}
 	}

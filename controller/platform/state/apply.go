@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -201,7 +202,7 @@ func (b *batch) entry(l *raft.Log) (*clusterv1.Outcome, error) {
 	if err := b.store.checkVersion(e); err != nil {
 		return nil, err
 	}
-	late := b.checkInTime(l, e)
+	late := cmp.Or(b.checkInTime(l, e), b.checkDecision(l.Index, e))
 	if b.careful || late != nil || len(e.RequestSha256) > 0 { // otherwise record detects a repeat
 		out, taken, err := b.repeat(e)
 		if err != nil || out != nil {
@@ -235,7 +236,9 @@ func (b *batch) checkInTime(l *raft.Log, e *clusterv1.Envelope) *fault.Error {
 // refuse audits a command that never reached its handler. Its ID remains unused.
 func (b *batch) refuse(l *raft.Log, e *clusterv1.Envelope, f *fault.Error) (*clusterv1.Outcome, error) {
 	out := &clusterv1.Outcome{Fault: EncodeFault(f), Index: l.Index, Time: timestamppb.New(time.UnixMilli(b.head.clock))}
-	return out, b.conclude(b.apply(l.Index, e), f)
+	a := b.apply(l.Index, e)
+	a.routine = f.Reason == DecisionStale // the leader decides again
+	return out, b.conclude(a, f)
 }
 
 func (b *batch) apply(index uint64, e *clusterv1.Envelope) *Apply {

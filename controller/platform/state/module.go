@@ -55,6 +55,8 @@ type Migration struct {
 // Registry holds the handler of each kind of command.
 type Registry struct {
 	handlers map[string]handler
+	// deciders has the kinds of command that the leader decides.
+	deciders map[string]decider
 	// since is the migration or alteration that must be in force before a command may be proposed.
 	since map[string]int
 	// rules says how each kind of command is audited, and tracked which tables give values before and after.
@@ -84,9 +86,9 @@ func Handle[C proto.Message, R proto.Message](r *Registry, fn func(a *Apply, com
 		r.handlers = map[string]handler{}
 	}
 	r.handlers[kind] = func(a *Apply, b []byte) (proto.Message, error) {
-		c := zero.ProtoReflect().New().Interface().(C)
-		if err := proto.Unmarshal(b, c); err != nil {
-			return nil, fmt.Errorf("decode %s: %w", kind, err)
+		c, err := decode[C](b)
+		if err != nil {
+			return nil, err
 		}
 		reply, err := fn(a, c)
 		a.command, a.reply = c, reply

@@ -45,7 +45,13 @@ func (s *Store) Try(p Proposal, now time.Time) error {
 		return fault.Wrap(err, fault.Unavailable, "not-tried", "the state cannot be written here").Do("ask another controller")
 	}
 	s.memory.begin(e.Kind)
-	_, err = b.handle(b.apply(s.head.applied+1, e), e)
+	a := b.apply(s.head.applied+1, e)
+	if s.NeedsDecision(e) {
+		err = a.decide()
+	}
+	if err == nil {
+		_, err = b.handle(a, e)
+	}
 	b.w.Settle()
 	s.memory.forget()
 	if _, undo := b.w.ExecContext(context.Background(), "ROLLBACK"); undo != nil {

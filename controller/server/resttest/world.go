@@ -24,6 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/login/logintest"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -103,6 +104,7 @@ func Start(t testing.TB, o Options) *World {
 	w.Services, err = server.Wire(base, w.Log.Store, w.Quorum)
 	w.must(err)
 	w.Issue = w.Issuance
+	w.Log.OnSignal(t, rollout.StepSignal, w.Rollouts.Watch)
 	w.initialise()
 
 	d := w.RESTDeps()

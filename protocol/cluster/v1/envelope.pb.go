@@ -66,7 +66,9 @@ type Envelope struct {
 	// Term in which the leader checked authorized_at. Apply refuses the command in an entry of another term.
 	CheckedInTerm uint64 `protobuf:"varint,161,opt,name=checked_in_term,json=checkedInTerm,proto3" json:"checked_in_term,omitempty"`
 	// Set by the leader if the stamp does not continue the state clock. Apply reads it once the upgrade from 1.2.0 is finalized.
-	StepsClock    bool `protobuf:"varint,162,opt,name=steps_clock,json=stepsClock,proto3" json:"steps_clock,omitempty"`
+	StepsClock bool `protobuf:"varint,162,opt,name=steps_clock,json=stepsClock,proto3" json:"steps_clock,omitempty"`
+	// Set by the leader for the commands of an engine, once the upgrade from 1.2.0 is finalized.
+	Decision      *Decision `protobuf:"bytes,163,opt,name=decision,proto3" json:"decision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -255,6 +257,109 @@ func (x *Envelope) GetStepsClock() bool {
 	return false
 }
 
+func (x *Envelope) GetDecision() *Decision {
+	if x != nil {
+		return x.Decision
+	}
+	return nil
+}
+
+// Decision is what the leader has made of a command. Apply stores it, unless it is stale.
+type Decision struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The leader read the state after so many commands, and decided for the entry with this index.
+	AfterCommands uint64 `protobuf:"varint,1,opt,name=after_commands,json=afterCommands,proto3" json:"after_commands,omitempty"`
+	Index         uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	// Either the refusal, or the encoded result that the kind of command stores.
+	Refusal *Fault `protobuf:"bytes,3,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	Result  []byte `protobuf:"bytes,4,opt,name=result,proto3" json:"result,omitempty"`
+	// Bodies of the command's audit events. routine is as Apply.Routine.
+	Events        [][]byte            `protobuf:"bytes,5,rep,name=events,proto3" json:"events,omitempty"`
+	Routine       bool                `protobuf:"varint,6,opt,name=routine,proto3" json:"routine,omitempty"`
+	Touched       []*Decision_Touched `protobuf:"bytes,7,rep,name=touched,proto3" json:"touched,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Decision) Reset() {
+	*x = Decision{}
+	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Decision) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Decision) ProtoMessage() {}
+
+func (x *Decision) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Decision.ProtoReflect.Descriptor instead.
+func (*Decision) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Decision) GetAfterCommands() uint64 {
+	if x != nil {
+		return x.AfterCommands
+	}
+	return 0
+}
+
+func (x *Decision) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Decision) GetRefusal() *Fault {
+	if x != nil {
+		return x.Refusal
+	}
+	return nil
+}
+
+func (x *Decision) GetResult() []byte {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *Decision) GetEvents() [][]byte {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+func (x *Decision) GetRoutine() bool {
+	if x != nil {
+		return x.Routine
+	}
+	return false
+}
+
+func (x *Decision) GetTouched() []*Decision_Touched {
+	if x != nil {
+		return x.Touched
+	}
+	return nil
+}
+
 // RestrictionLevel holds the widest scopes of a caller's rights: 0 none, 1 the cluster, 2 the tenant, 3 the system.
 type RestrictionLevel struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -268,7 +373,7 @@ type RestrictionLevel struct {
 
 func (x *RestrictionLevel) Reset() {
 	*x = RestrictionLevel{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -280,7 +385,7 @@ func (x *RestrictionLevel) String() string {
 func (*RestrictionLevel) ProtoMessage() {}
 
 func (x *RestrictionLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -293,7 +398,7 @@ func (x *RestrictionLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionLevel.ProtoReflect.Descriptor instead.
 func (*RestrictionLevel) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{1}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RestrictionLevel) GetScope() uint32 {
@@ -321,7 +426,7 @@ type Precondition struct {
 
 func (x *Precondition) Reset() {
 	*x = Precondition{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -333,7 +438,7 @@ func (x *Precondition) String() string {
 func (*Precondition) ProtoMessage() {}
 
 func (x *Precondition) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -346,7 +451,7 @@ func (x *Precondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Precondition.ProtoReflect.Descriptor instead.
 func (*Precondition) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{2}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Precondition) GetResource() string {
@@ -379,7 +484,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -391,7 +496,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -404,7 +509,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Outcome) GetReply() []byte {
@@ -455,7 +560,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -467,7 +572,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -480,7 +585,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Fault) GetCode() uint32 {
@@ -522,7 +627,7 @@ type TermStart struct {
 
 func (x *TermStart) Reset() {
 	*x = TermStart{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -534,7 +639,7 @@ func (x *TermStart) String() string {
 func (*TermStart) ProtoMessage() {}
 
 func (x *TermStart) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -547,7 +652,7 @@ func (x *TermStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TermStart.ProtoReflect.Descriptor instead.
 func (*TermStart) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TermStart) GetTerm() uint64 {
@@ -573,7 +678,7 @@ type StepClock struct {
 
 func (x *StepClock) Reset() {
 	*x = StepClock{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -585,7 +690,7 @@ func (x *StepClock) String() string {
 func (*StepClock) ProtoMessage() {}
 
 func (x *StepClock) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -598,7 +703,7 @@ func (x *StepClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepClock.ProtoReflect.Descriptor instead.
 func (*StepClock) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{7}
 }
 
 // ConfirmClock says that the present time is right, after the state clock has stepped. Replies Empty.
@@ -612,7 +717,7 @@ type ConfirmClock struct {
 
 func (x *ConfirmClock) Reset() {
 	*x = ConfirmClock{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -624,7 +729,7 @@ func (x *ConfirmClock) String() string {
 func (*ConfirmClock) ProtoMessage() {}
 
 func (x *ConfirmClock) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -637,7 +742,7 @@ func (x *ConfirmClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClock.ProtoReflect.Descriptor instead.
 func (*ConfirmClock) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ConfirmClock) GetStep() uint64 {
@@ -656,7 +761,7 @@ type Marker struct {
 
 func (x *Marker) Reset() {
 	*x = Marker{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -668,7 +773,7 @@ func (x *Marker) String() string {
 func (*Marker) ProtoMessage() {}
 
 func (x *Marker) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -681,7 +786,7 @@ func (x *Marker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marker.ProtoReflect.Descriptor instead.
 func (*Marker) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{9}
 }
 
 // Empty is the reply of commands that have nothing to say.
@@ -693,7 +798,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[9]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -705,7 +810,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[9]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -718,7 +823,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{10}
 }
 
 // ChangeSchema brings one migration or alteration into force, at the same index on every controller. The leader
@@ -734,7 +839,7 @@ type ChangeSchema struct {
 
 func (x *ChangeSchema) Reset() {
 	*x = ChangeSchema{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[10]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -746,7 +851,7 @@ func (x *ChangeSchema) String() string {
 func (*ChangeSchema) ProtoMessage() {}
 
 func (x *ChangeSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[10]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -759,7 +864,7 @@ func (x *ChangeSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchema.ProtoReflect.Descriptor instead.
 func (*ChangeSchema) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ChangeSchema) GetNumber() uint32 {
@@ -789,7 +894,7 @@ type SchemaChanged struct {
 
 func (x *SchemaChanged) Reset() {
 	*x = SchemaChanged{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[11]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -801,7 +906,7 @@ func (x *SchemaChanged) String() string {
 func (*SchemaChanged) ProtoMessage() {}
 
 func (x *SchemaChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[11]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -814,7 +919,7 @@ func (x *SchemaChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemaChanged.ProtoReflect.Descriptor instead.
 func (*SchemaChanged) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{11}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SchemaChanged) GetDone() bool {
@@ -831,11 +936,64 @@ func (x *SchemaChanged) GetCopied() uint64 {
 	return 0
 }
 
+// Touched is a resource that the command changes.
+type Decision_Touched struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Verb          string                 `protobuf:"bytes,1,opt,name=verb,proto3" json:"verb,omitempty"`
+	Resource      string                 `protobuf:"bytes,2,opt,name=resource,proto3" json:"resource,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Decision_Touched) Reset() {
+	*x = Decision_Touched{}
+	mi := &file_cluster_v1_envelope_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Decision_Touched) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Decision_Touched) ProtoMessage() {}
+
+func (x *Decision_Touched) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_envelope_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Decision_Touched.ProtoReflect.Descriptor instead.
+func (*Decision_Touched) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{1, 0}
+}
+
+func (x *Decision_Touched) GetVerb() string {
+	if x != nil {
+		return x.Verb
+	}
+	return ""
+}
+
+func (x *Decision_Touched) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
+}
+
 var File_cluster_v1_envelope_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\n" +
-	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xe2\x06\n" +
+	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\x99\a\n" +
 	"\bEnvelope\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x02id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x02id\x126\n" +
@@ -860,7 +1018,19 @@ const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\rauthorized_at\x18\xa0\x01 \x01(\x04R\fauthorizedAt\x12'\n" +
 	"\x0fchecked_in_term\x18\xa1\x01 \x01(\x04R\rcheckedInTerm\x12 \n" +
 	"\vsteps_clock\x18\xa2\x01 \x01(\bR\n" +
-	"stepsClock\"B\n" +
+	"stepsClock\x125\n" +
+	"\bdecision\x18\xa3\x01 \x01(\v2\x18.csm.cluster.v1.DecisionR\bdecision\"\xec\x02\n" +
+	"\bDecision\x12%\n" +
+	"\x0eafter_commands\x18\x01 \x01(\x04R\rafterCommands\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12/\n" +
+	"\arefusal\x18\x03 \x01(\v2\x15.csm.cluster.v1.FaultR\arefusal\x12!\n" +
+	"\x06result\x18\x04 \x01(\fB\t\xea\xe0\x18\x05\b\x80\x80\x80\x10R\x06result\x12$\n" +
+	"\x06events\x18\x05 \x03(\fB\f\xea\xe0\x18\b\b\x80\x80\x04\x10\x80\x80\x01R\x06events\x12\x18\n" +
+	"\aroutine\x18\x06 \x01(\bR\aroutine\x12C\n" +
+	"\atouched\x18\a \x03(\v2 .csm.cluster.v1.Decision.TouchedB\a\xea\xe0\x18\x03\x10\x80 R\atouched\x1aJ\n" +
+	"\aTouched\x12\x1a\n" +
+	"\x04verb\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x04verb\x12#\n" +
+	"\bresource\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\bresource\"B\n" +
 	"\x10RestrictionLevel\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\rR\x05scope\x12\x18\n" +
 	"\aofficer\x18\x02 \x01(\rR\aofficer\"O\n" +
@@ -905,34 +1075,39 @@ func file_cluster_v1_envelope_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_envelope_proto_rawDescData
 }
 
-var file_cluster_v1_envelope_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_cluster_v1_envelope_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_cluster_v1_envelope_proto_goTypes = []any{
 	(*Envelope)(nil),              // 0: csm.cluster.v1.Envelope
-	(*RestrictionLevel)(nil),      // 1: csm.cluster.v1.RestrictionLevel
-	(*Precondition)(nil),          // 2: csm.cluster.v1.Precondition
-	(*Outcome)(nil),               // 3: csm.cluster.v1.Outcome
-	(*Fault)(nil),                 // 4: csm.cluster.v1.Fault
-	(*TermStart)(nil),             // 5: csm.cluster.v1.TermStart
-	(*StepClock)(nil),             // 6: csm.cluster.v1.StepClock
-	(*ConfirmClock)(nil),          // 7: csm.cluster.v1.ConfirmClock
-	(*Marker)(nil),                // 8: csm.cluster.v1.Marker
-	(*Empty)(nil),                 // 9: csm.cluster.v1.Empty
-	(*ChangeSchema)(nil),          // 10: csm.cluster.v1.ChangeSchema
-	(*SchemaChanged)(nil),         // 11: csm.cluster.v1.SchemaChanged
-	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
+	(*Decision)(nil),              // 1: csm.cluster.v1.Decision
+	(*RestrictionLevel)(nil),      // 2: csm.cluster.v1.RestrictionLevel
+	(*Precondition)(nil),          // 3: csm.cluster.v1.Precondition
+	(*Outcome)(nil),               // 4: csm.cluster.v1.Outcome
+	(*Fault)(nil),                 // 5: csm.cluster.v1.Fault
+	(*TermStart)(nil),             // 6: csm.cluster.v1.TermStart
+	(*StepClock)(nil),             // 7: csm.cluster.v1.StepClock
+	(*ConfirmClock)(nil),          // 8: csm.cluster.v1.ConfirmClock
+	(*Marker)(nil),                // 9: csm.cluster.v1.Marker
+	(*Empty)(nil),                 // 10: csm.cluster.v1.Empty
+	(*ChangeSchema)(nil),          // 11: csm.cluster.v1.ChangeSchema
+	(*SchemaChanged)(nil),         // 12: csm.cluster.v1.SchemaChanged
+	(*Decision_Touched)(nil),      // 13: csm.cluster.v1.Decision.Touched
+	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
 }
 var file_cluster_v1_envelope_proto_depIdxs = []int32{
-	12, // 0: csm.cluster.v1.Envelope.deadline:type_name -> google.protobuf.Timestamp
-	12, // 1: csm.cluster.v1.Envelope.stamp:type_name -> google.protobuf.Timestamp
-	2,  // 2: csm.cluster.v1.Envelope.precondition:type_name -> csm.cluster.v1.Precondition
-	1,  // 3: csm.cluster.v1.Envelope.level:type_name -> csm.cluster.v1.RestrictionLevel
-	4,  // 4: csm.cluster.v1.Outcome.fault:type_name -> csm.cluster.v1.Fault
-	12, // 5: csm.cluster.v1.Outcome.time:type_name -> google.protobuf.Timestamp
-	6,  // [6:6] is the sub-list for method output_type
-	6,  // [6:6] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	14, // 0: csm.cluster.v1.Envelope.deadline:type_name -> google.protobuf.Timestamp
+	14, // 1: csm.cluster.v1.Envelope.stamp:type_name -> google.protobuf.Timestamp
+	3,  // 2: csm.cluster.v1.Envelope.precondition:type_name -> csm.cluster.v1.Precondition
+	2,  // 3: csm.cluster.v1.Envelope.level:type_name -> csm.cluster.v1.RestrictionLevel
+	1,  // 4: csm.cluster.v1.Envelope.decision:type_name -> csm.cluster.v1.Decision
+	5,  // 5: csm.cluster.v1.Decision.refusal:type_name -> csm.cluster.v1.Fault
+	13, // 6: csm.cluster.v1.Decision.touched:type_name -> csm.cluster.v1.Decision.Touched
+	5,  // 7: csm.cluster.v1.Outcome.fault:type_name -> csm.cluster.v1.Fault
+	14, // 8: csm.cluster.v1.Outcome.time:type_name -> google.protobuf.Timestamp
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_envelope_proto_init() }
@@ -946,7 +1121,7 @@ func file_cluster_v1_envelope_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_envelope_proto_rawDesc), len(file_cluster_v1_envelope_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -255,7 +255,7 @@ func (x *MigrationReply) GetMigration() string {
 	return ""
 }
 
-// AdvanceMigration lets a migration take its next step. The state alone decides what that is.
+// AdvanceMigration lets a migration take its next step. The leader decides what that is.
 type AdvanceMigration struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Migration     string                 `protobuf:"bytes,1,opt,name=migration,proto3" json:"migration,omitempty"`

@@ -3,6 +3,7 @@ package mutants
 const (
 	migrationAdvance  = "controller/fleet/migration/advance.go"
 	migrationApply    = "controller/fleet/migration/apply.go"
+	migrationCommands = "controller/fleet/migration/commands.go"
 	migrationBlockers = "controller/fleet/migration/blockers.go"
 	migrationCanary   = "controller/fleet/migration/canary/canary.go"
 	migrationChoice   = "controller/fleet/migration/choice.go"
@@ -105,11 +106,11 @@ var migrationEdits = []edit{
 	{migrationFinish, "out = append(out, unfitReasons(n)...)", ""},
 
 	// The start and the operator's commands.
-	neverTrue(migrationApply, "len(d.blockers) > 0"),
-	neverTrue(migrationApply, "d.hash(passes) != hex.EncodeToString(c.PlanHash)"),
-	neverTrue(migrationApply, "superseded && r.Ended != 0"),
-	neverTrue(migrationApply, "len(f.nodes) == 0"),
-	{migrationApply, "r.noteGrowth()", ""},
+	neverTrue(migrationCommands, "len(d.blockers) > 0"),
+	neverTrue(migrationCommands, "d.hash(passes) != hex.EncodeToString(c.PlanHash)"),
+	neverTrue(migrationCommands, "superseded && r.Ended != 0"),
+	neverTrue(migrationCommands, "len(f.nodes) == 0"),
+	{migrationCommands, "r.noteGrowth()", ""},
 	neverTrue(migrationMain, "len(later) > 0"),
 	neverTrue(migrationBlockers, "!tlschange.Same(file, runningSettings(n))"),
 	neverTrue(migrationBlockers, "!known || version.Before(safeLoginsRelease)"),

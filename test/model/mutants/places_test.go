@@ -36,8 +36,8 @@ var onlyWords = regexp.MustCompile(`^(describe|advise|explain|display)|^[a-z]+(R
 
 var places = []place{
 	// Securing, and the ring.
-	{dir: "controller/fleet/migration", leftOut: `accessstages apply blockers choice declare draft endpoints estimate export facts finish impact locallogins
-		members migration outages paths plan podsback roles rolesfirst run runstages secureview stages steps store tools toolstages
+	{dir: "controller/fleet/migration", leftOut: `accessstages apply blockers choice commands declare draft endpoints estimate export facts finish impact locallogins
+		members migration outages paths plan podsback result roles rolesfirst run runstages secureview stages steps store tools toolstages
 		upcoming view waits warnings wayback`},
 	{dir: "controller/fleet/migration/canary"},
 	{dir: "controller/fleet/ring"},
@@ -47,7 +47,7 @@ var places = []place{
 		obstacles outside partialtls peer plan reloadtrust remedies restore rotation row service shown signers stages view waits waivers watch
 		waves width`},
 	{dir: "controller/fleet/rollout", leftOut: `apply calendar facts history idle impact module obstacles outage pace plan read remedy restore
-		rollout rows shown signers waits waivers watch width`},
+		rollout rows shown signers start step verbs waits waivers watch width`},
 
 	// Who a caller is, what the caller may do, and which requests leave for another CA.
 	{dir: "controller/access/login", leftOut: `applyusers config events leavers module prune scopedkeys service sync tokenkeys users`},

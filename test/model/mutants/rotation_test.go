@@ -13,7 +13,9 @@ const (
 	decideFile  = "controller/fleet/rotation/decide.go"
 	typesFile   = "controller/fleet/rotation/rotation.go"
 	waveFile    = "controller/fleet/rollout/decide.go"
-	setFile     = "controller/fleet/rollout/apply.go"
+	startFile   = "controller/fleet/rollout/start.go"
+	stepFile    = "controller/fleet/rollout/step.go"
+	verbsFile   = "controller/fleet/rollout/verbs.go"
 	factsFile   = "controller/fleet/rollout/facts.go"
 	claimFile   = "controller/fleet/move/claims.go"
 	backFile    = "agent/install/reprove.go"
@@ -138,20 +140,20 @@ var rotationEdits = []edit{
 	{waveFile, `return f.Unsettled }`, `return nil }`},
 	{waveFile, `return f.Outside }`, `return nil }`},
 
-	{setFile, `case contains(r.spec.Aside, x.node) && !hasOpenClaim(x, n):`, `case false:`},
-	{setFile, `case r.state == Aborting && x.state == storeOpen && awaitsClaim(x, n):`, `case false:`},
-	{setFile, `case r.back && x.state == storePending && requestIsOpen(n, x) && awaitsClaim(x, n):`, `case false:`},
-	{setFile, `requestIsOpen(byName.of(x.node), x) && !back:`, `requestIsOpen(byName.of(x.node), x) && false:`},
-	{setFile, "case Abort:\n\t\tif err := withdrawFailed(a, from.stores); err != nil {", "case Abort:\n\t\tif err := error(nil); err != nil {"},
+	{stepFile, `case contains(r.spec.Aside, x.node) && !hasOpenClaim(x, n):`, `case false:`},
+	{stepFile, `case r.state == Aborting && x.state == storeOpen && awaitsClaim(x, n):`, `case false:`},
+	{stepFile, `case r.back && x.state == storePending && requestIsOpen(n, x) && awaitsClaim(x, n):`, `case false:`},
+	{verbsFile, `requestIsOpen(byName.of(x.node), x) && !back:`, `requestIsOpen(byName.of(x.node), x) && false:`},
+	{stepFile, `Aborted, r.note, failedStores(from.stores)`, `Aborted, r.note, nil`},
 	{factsFile, `case !m.Up && slices.Contains(f.Spec.Aside, m.HostID):`, `case false:`},
 	{factsFile, `case !m.Up && slices.Contains(f.Spec.Aside, m.HostID):`, `case slices.Contains(f.Spec.Aside, m.HostID):`},
 	{factsFile, `case unproved && !slices.Contains(f.Spec.Aside, n.Node):`, `case unproved:`},
-	{setFile, `case s.Owner != "":`, `case false:`},
-	{setFile, `case s.Kind != Renew:`, `case false:`},
-	{setFile, `if p.Hash != hex.EncodeToString(c.PlanHash) {`, `if false && p.Hash != hex.EncodeToString(c.PlanHash) {`},
-	{setFile, `if !contains(from, r.state) {`, `if false && !contains(from, r.state) {`},
-	{setFile, `if r.spec.Owner != "" && (c.Verb == AbortIt || c.Verb == Rollback) {`, `if false {`},
-	{setFile, `} else if r != nil {`, `} else if false {`},
+	{startFile, `case s.Owner != "":`, `case false:`},
+	{startFile, `case s.Kind != Renew:`, `case false:`},
+	{startFile, `if p.Hash != hex.EncodeToString(c.PlanHash) {`, `if false && p.Hash != hex.EncodeToString(c.PlanHash) {`},
+	{verbsFile, `if !contains(from, r.state) {`, `if false && !contains(from, r.state) {`},
+	{verbsFile, `if r.spec.Owner != "" && (c.Verb == AbortIt || c.Verb == Rollback) {`, `if false {`},
+	{startFile, `} else if r != nil {`, `} else if false {`},
 
 	{claimFile, `if n.Name != r.GetNode() {`, `if false {`},
 	{claimFile, `case r.Generation < s.Generation:`, `case false:`},

@@ -6,8 +6,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -47,42 +45,43 @@ func ClosesInternodePort(ctx context.Context, q state.Querier, cluster string) (
 		WHERE cluster = ? AND end_ms = 0 AND NOT run ->> 'Back' AND value = ?`, cluster, tlschange.NodesOnly).Scan(new(int)))
 }
 
-// Write sets the targets of some nodes of a cluster, and deletes those that are nil. It wakes the streams of the nodes whose targets
-// have changed.
-func Write(a *state.Apply, cluster string, targets map[string]*agentv1.MigrationTarget) error {
+// Changes returns those targets of a cluster's nodes that differ from the stored ones, in the form that Write takes.
+func Changes(ctx context.Context, q state.Querier, cluster string, targets map[string]*agentv1.MigrationTarget) (map[string][]byte, error) {
 	stored := map[string][]byte{}
-	_, err := state.Collect(a.Context(), a.Querier(), func(row state.Scanner) (node string, err error) {
+	_, err := state.Collect(ctx, q, func(row state.Scanner) (node string, err error) {
 		var data []byte
 		err = row.Scan(&node, &data)
 		stored[node] = data
 		return node, err
 	}, `SELECT node, target FROM migration_targets WHERE node > ?1 || '/' AND node < ?1 || '0'`, cluster) // '0' follows '/'
 	if err != nil {
-		return fmt.Errorf("read the targets of %s: %w", cluster, err)
+		return nil, fmt.Errorf("read the targets of %s: %w", cluster, err)
 	}
 
-	for _, node := range slices.Sorted(maps.Keys(targets)) {
-		was, found := stored[node]
-		if err := writeOne(a, node, targets[node], was, found); err != nil {
-			return fmt.Errorf("write the target of %s: %w", node, err)
+	changes := map[string][]byte{}
+	for node, t := range targets {
+		data, err := proto.MarshalOptions{Deterministic: true}.Marshal(t) // nil only if t is nil
+		if err != nil {
+			return nil, fmt.Errorf("encode the target of %s: %w", node, err)
+		}
+		if was, found := stored[node]; found != (t != nil) || !bytes.Equal(was, data) {
+			changes[node] = data
 		}
 	}
-	return nil
+	return changes, nil
 }
 
-func writeOne(a *state.Apply, node string, t *agentv1.MigrationTarget, was []byte, found bool) error {
-	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(t)
-	switch {
-	case err != nil || found == (t != nil) && bytes.Equal(was, data):
-		return err
-	case t == nil:
+// Write sets a node's encoded target, or deletes it if that is nil. It wakes the node's stream.
+func Write(a *state.Apply, node string, target []byte) (err error) {
+	if target == nil {
 		_, err = a.Exec(`DELETE FROM migration_targets WHERE node = ?`, node)
-	default:
-		_, err = a.Exec(`INSERT OR REPLACE INTO migration_targets VALUES (?, coalesce(?, x''))`, node, data)
+	} else {
+		_, err = a.Exec(`INSERT OR REPLACE INTO migration_targets VALUES (?, coalesce(?, x''))`, node, target)
 	}
 	if err != nil {
 		return err
 	}
+
 	record.SignalTarget(a, node)
 	_, err = a.Exec(`UPDATE nodes SET changed = ? WHERE name = ?`, a.Index, node)
 	return err

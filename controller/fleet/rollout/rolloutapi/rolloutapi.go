@@ -34,7 +34,7 @@ func Feature(d Deps) feature.Feature {
 		Diagnose: d.Rollouts.Waits,
 		Loops: []feature.Loop{{Name: "carry on rollouts", AfterRestore: feature.Held, Leader: true, Every: time.Second, Rest: pause,
 			Sparing: true,
-			Wake:    []string{ring.HealthSignal}, Run: d.Rollouts.Watch}}}
+			Wake:    []string{ring.HealthSignal, rollout.StepSignal}, Run: d.Rollouts.Watch}}}
 }
 
 func (d Deps) routes(a *rest.API) {

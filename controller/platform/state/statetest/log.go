@@ -39,7 +39,9 @@ type Log struct {
 	rude  []error
 	lost  error
 	// applied is called after each entry, if it is not nil.
-	applied func(*raft.Log)
+	applied   func(*raft.Log)
+	intercept func(deliver func() error) bool
+	wake      func()
 }
 
 var _ state.Log = (*Log)(nil)
@@ -189,8 +191,43 @@ func (l *Log) Skip(entries uint64) {
 	l.index += entries
 }
 
+// OnSignal runs a loop of the leader at once after each command that fires a signal, before Propose returns. It replaces any
+// earlier loop.
+func (l *Log) OnSignal(t testing.TB, signal string, run func(context.Context) error) {
+	watch := l.Store.Watch(signal)
+	var running sync.Mutex
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.wake = func() {
+		if !running.TryLock() { // the loop's own command
+			return
+		}
+		defer running.Unlock()
+
+		for len(watch.C()) > 0 {
+			<-watch.C()
+			if err := run(context.Background()); err != nil {
+				t.Logf("the loop of %s: %v", signal, err) // a real one tries again later
+			}
+		}
+	}
+}
+
 // Propose applies the command at the next index.
 func (l *Log) Propose(ctx context.Context, p state.Proposal) (state.Result, error) {
+	result, err := l.propose(ctx, p)
+
+	l.mu.Lock()
+	wake := l.wake
+	l.mu.Unlock()
+	if wake != nil {
+		wake()
+	}
+	return result, err
+}
+
+func (l *Log) propose(ctx context.Context, p state.Proposal) (state.Result, error) {
 	if err := ctx.Err(); err != nil {
 		return state.Result{}, fault.From(err)
 	}
@@ -219,6 +256,35 @@ func (l *Log) Propose(ctx context.Context, p state.Proposal) (state.Result, erro
 	}
 	e.Stamp = timestamppb.New(l.Clock.Now())
 	_, e.StepsClock = p.Command.(*clusterv1.StepClock)
+	if !l.Store.NeedsDecision(e) {
+		return l.apply(e)
+	}
+
+	if err := l.Store.Decide(ctx, e, l.index+1); err != nil {
+		return state.Result{}, err
+	}
+	if intercept := l.intercept; intercept != nil && !intercept(func() error { return l.deliver(e) }) {
+		return state.Result{}, fault.New(fault.Unknown, "outcome-unknown", "the decision is on its way")
+	}
+	return l.apply(e)
+}
+
+// Intercept calls fn with each decision of the leader, until it is called with nil. If fn returns false, the decision is not
+// applied, and its outcome is unknown. After fn has returned, each call of deliver appends it to the log.
+func (l *Log) Intercept(fn func(deliver func() error) (isApplied bool)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.intercept = fn
+}
+
+func (l *Log) deliver(e *clusterv1.Envelope) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, err := l.apply(e)
+	return err
+}
+
+func (l *Log) apply(e *clusterv1.Envelope) (state.Result, error) {
 	data, err := proto.Marshal(e)
 	if err != nil {
 		return state.Result{}, err
