@@ -151,6 +151,11 @@ func (r *run) roleWork(f facts, logins RingLogins, actor string) (w RoleWork, er
 	case actor != r.Creator: // the caller becomes a superuser, which a second person may have approved for the creator
 		return w, fault.New(fault.Refused, "not-creator", "only %s, who began this migration, can set its passwords", r.Creator).
 			Do("%s takes it over; until an upgrade is finalized, run `csm migration abort --reason ...` first", r.secureCommand())
+	}
+
+	// The status asks for the passwords from such a copy too, and the leader may not have stored that step yet.
+	asked := slices.ContainsFunc(r.advance(f), func(x Reason) bool { return x.Code == PasswordsNeeded })
+	switch {
 	case !s.RolesWritten && !r.rolesDue():
 		return w, r.errWrongState(verb, "not all nodes accept TLS yet")
 	case len(f.frozen) > 0:
@@ -161,7 +166,7 @@ func (r *run) roleWork(f facts, logins RingLogins, actor string) (w RoleWork, er
 	case logins.Superuser == nil && (logins.Current == nil || logins.Current.Role == tlschange.DefaultRole):
 		return w, fault.New(fault.Invalid, "bad-login", "the new superuser is missing").Do("send its role and password")
 	}
-	asked := slices.ContainsFunc(r.advance(f), func(x Reason) bool { return x.Code == PasswordsNeeded })
+
 	finish := asked && s.Finishing
 	w = RoleWork{Cluster: r.Spec.Cluster, Actor: actor, RingLogins: logins, Created: s.Created, Covered: s.Covered,
 		Replicate: s.runs(StageReplication) && !s.RolesWritten, KeepAccess: s.runs(StagePermissions) && !s.Finishing,

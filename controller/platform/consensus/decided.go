@@ -25,6 +25,7 @@ func (n *Node) appendDecided(ctx context.Context, e *clusterv1.Envelope, deadlin
 
 // decideAndEnqueue waits until all earlier writes are applied, and keeps later ones out until this one has its place in the log.
 func (n *Node) decideAndEnqueue(ctx context.Context, e *clusterv1.Envelope, deadline time.Time, done chan<- attempt) (_ attempt, ok bool) {
+	n.gather.Flush() // its batch would wait for the writers that are kept out
 	if err := n.appending.Acquire(ctx, MaxInFlight); err != nil {
 		return missed(notApplied, "overloaded", "earlier writes still wait at the leader"), false
 	}

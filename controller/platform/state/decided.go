@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -80,6 +81,9 @@ func HandleDecided[C, D, R proto.Message](r *Registry, decide func(*Deciding, C)
 		if err := a.decideUnlessFinalized(); err != nil {
 			return none, err
 		}
+		if a.Envelope.Decision == nil { // as in a group, which the leader does not decide
+			return none, errStaleDecision()
+		}
 		if err := a.adopt(a.Envelope.Decision); err != nil {
 			return none, err
 		}
@@ -111,17 +115,36 @@ func (s *Store) NeedsDecision(e *clusterv1.Envelope) bool {
 func (s *Store) Decide(ctx context.Context, e *clusterv1.Envelope, index uint64) error {
 	return ViewCached(ctx, s, func(context.Context, Querier) error {
 		b := &batch{store: s, w: s.current.writer, head: s.head}
-		b.head.clock = max(b.head.clock, e.Stamp.AsTime().UnixMilli())
-		return b.apply(index, e).decide()
+		b.head.clock, b.w.Broken = max(b.head.clock, e.Stamp.AsTime().UnixMilli()), nil
+
+		// An engine may have ignored a failure of this machine, and all controllers would store its result.
+		err := b.apply(index, e).decide()
+		if err = errors.Join(err, b.w.Broken); err != nil {
+			s.log.Error("failed to decide a command", "kind", e.Kind, "error", err)
+			return err
+		}
+		if size := proto.Size(e.Decision); size > maxDecision {
+			return fmt.Errorf("the decision has %d bytes, and %d are allowed", size, maxDecision)
+		}
+		return nil
 	})
 }
+
+// maxDecision keeps an entry well below the 64 MiB that the log can store.
+const maxDecision = 32 << 20
 
 func (a *Apply) deciding(into *clusterv1.Decision) *Deciding {
 	return &Deciding{Index: a.Index, Now: a.Now, Envelope: a.Envelope, ctx: a.ctx, q: a.q, force: a.force, decision: into}
 }
 
 // decide sets the decision of the envelope, from the state that a reads.
-func (a *Apply) decide() error {
+func (a *Apply) decide() (err error) {
+	defer func() {
+		if v := recover(); v != nil { // on the leader, this fails only the command
+			err = &crash{value: v, stack: string(debug.Stack())}
+		}
+	}()
+
 	decision := &clusterv1.Decision{AfterCommands: a.head.commands, Index: a.Index}
 	result, err := a.registry.deciders[a.Envelope.Kind](a.deciding(decision), a.Envelope.Command)
 	if refusal, isRefusal := errors.AsType[*fault.Error](err); isRefusal && !sqlconn.IsLocal(err) {
@@ -168,5 +191,9 @@ func (b *batch) checkDecision(index uint64, e *clusterv1.Envelope) *fault.Error 
 	if isNext && b.head.gap.Revision != index {
 		return nil
 	}
+	return errStaleDecision()
+}
+
+func errStaleDecision() *fault.Error {
 	return fault.New(fault.Unavailable, DecisionStale, "the state changed while the leader decided; nothing was done").Do("try again")
 }

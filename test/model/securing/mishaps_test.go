@@ -36,6 +36,11 @@ var mishaps = []mishap{
 	{"broken-start", (*world).breakStart, repeats},
 	{"killed-agent", (*world).killBusiestAgent, repeats},
 	{"new-leader", (*world).loseLeader, repeats},
+	{"lost-decision", func(w *world) { w.meanwhile = func(func() error) {} }, repeats},
+	{"repeated-decision", (*world).repeatDecision, repeats},
+	{"decision-after-crash", func(w *world) { w.delayDecision((*world).crash) }, repeats},
+	{"decision-after-freeze", func(w *world) { w.delayDecision((*world).freeze) }, repeats},
+	{"decision-after-pause", func(w *world) { w.delayDecision((*world).pauseRun) }, repeats},
 	{"restore", (*world).backUpAndRestore, once},
 	{"freeze", (*world).freeze, repeats},
 	{"renewal", (*world).renew, repeats},
@@ -339,5 +344,28 @@ func (w *world) runSecondCommand() {
 		if err := w.sendLogins(); !fault.HasReason(err, "migration-state") {
 			w.retryLater(err)
 		}
+	}
+}
+
+// repeatDecision lets the leader's next decision reach the log at once, and again after later ones.
+func (w *world) repeatDecision() {
+	w.meanwhile = func(deliver func() error) {
+		w.must(deliver())
+		w.after(30*time.Second, func() { w.arrive(deliver) })
+	}
+}
+
+// delayDecision changes the facts while the leader's next decision is on its way.
+func (w *world) delayDecision(change func(*world)) {
+	w.meanwhile = func(deliver func() error) {
+		change(w)
+		w.after(2*turnTakes, func() { w.arrive(deliver) })
+	}
+}
+
+// arrive delivers an old decision. Apply may refuse it; the promises judge whether it should have.
+func (w *world) arrive(deliver func() error) {
+	if err := deliver(); !fault.Is(err, fault.Unavailable) {
+		w.must(err)
 	}
 }

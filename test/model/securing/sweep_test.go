@@ -130,6 +130,7 @@ var quickCases = map[string][]string{
 	"rack-without-data": {"long-outage"},
 	"simple-strategy":   {"long-outage"},
 
+	"three":          {"lost-decision", "decision-after-crash"},
 	"passwords":      {"renewal"},
 	"change-of-goal": {"pause"},
 }

@@ -91,6 +91,9 @@ type world struct {
 	idle      int
 	events    []event
 	journal   []string
+
+	// meanwhile gets the leader's next decision, in place of the log.
+	meanwhile func(deliver func() error)
 }
 
 // An event is a later part of a mishap.
@@ -200,13 +203,34 @@ func (w *world) turn() {
 	// A leader that has neither news nor a later time would decide the same again.
 	hasNews := w.csm.Log.Store.Applied() != w.watched || w.idle < 2 || pause > turnTakes
 	if w.hasLeader && hasNews {
-		w.must(w.migrations.Watch(w.ctx))
+		w.watch()
 		w.watched = w.csm.Log.Store.Applied()
 		w.operate()
 	}
 
 	w.judgeRing()
 	w.noteSituation()
+}
+
+// watch lets the leader decide.
+func (w *world) watch() {
+	if w.meanwhile == nil {
+		w.must(w.migrations.Watch(w.ctx))
+		return
+	}
+
+	var deliver func() error
+	w.csm.Log.Intercept(func(d func() error) bool { deliver = d; return false })
+	err := w.migrations.Watch(w.ctx)
+	w.csm.Log.Intercept(nil)
+
+	if deliver == nil { // no step was due
+		w.must(err)
+		return
+	}
+	meanwhile := w.meanwhile
+	w.meanwhile = nil
+	meanwhile(deliver)
 }
 
 // pause returns how long the next turn takes. Each jump is followed by short turns, in which the agents answer.

@@ -62,12 +62,15 @@ func (g *Batcher) Add(w Write) {
 	if g.batched >= max(g.crowd, g.before)/2 || w.Grouped >= largeGroup {
 		g.release()
 	} else if g.late == nil {
-		g.late = time.AfterFunc(gatherMost, func() {
-			g.mu.Lock()
-			defer g.mu.Unlock()
-			g.release()
-		})
+		g.late = time.AfterFunc(gatherMost, g.Flush)
 	}
+}
+
+// Flush sends the writes that wait for others.
+func (g *Batcher) Flush() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.release()
 }
 
 // release sends the current batch. The caller must hold g.mu.
