@@ -76,8 +76,12 @@ var controllers = []string{"csm1", "csm2", "csm3"}
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	l := statetest.New(t, fleettables.Complete(members.Module(), keyring.Module(), authority.Module(),
-		ledger.Module(authority.Issuers{}, move.Guard), fleet.Module(), joining.Module(), access.Module(), systemca.Module())...)
+	return newWorldOn(t, statetest.New(t, fleettables.Complete(members.Module(), keyring.Module(), authority.Module(),
+		ledger.Module(authority.Issuers{}, move.Guard), fleet.Module(), joining.Module(), access.Module(), systemca.Module())...))
+}
+
+func newWorldOn(t *testing.T, l *statetest.Log) *world {
+	t.Helper()
 	w := &world{t: t, log: l, leaf: map[string]*x509.Certificate{}, chain: map[string][]*x509.Certificate{}}
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})
 	w.must(err)

@@ -82,7 +82,12 @@ const cluster = "tenants/default/clusters/prod"
 // newBeings returns three controllers and two agents, all healthy.
 func newBeings(t *testing.T) *beings {
 	t.Helper()
-	k := &beings{world: newWorld(t)}
+	return newWorld(t).populate()
+}
+
+func (w *world) populate() *beings {
+	w.t.Helper()
+	k := &beings{world: w}
 	for _, name := range controllers {
 		if name != controllers[0] {
 			k.must(k.propose(&clusterv1.ReportUnsealed{Name: name, Id: name}))

@@ -22,7 +22,8 @@ import (
 type walk struct {
 	*beings
 	joined int
-	ends   map[fleetphases.Phase]int
+	// reached counts steps by phase, and ends counts walks by their last phase.
+	reached, ends map[fleetphases.Phase]int
 }
 
 func (k *walk) pick(t *rapid.T) *being { return rapid.SampledFrom(k.all).Draw(t, "who") }
@@ -205,23 +206,28 @@ func (k *walk) heal(t *rapid.T) {
 	t.Fatalf("all nodes are healthy, and it does not come to an end: %+v", k.now())
 }
 
+// run walks through one rotation or more, and ends the last one.
+func (k *walk) run(r *rapid.T) {
+	k.again()
+	r.Repeat(map[string]func(*rapid.T){
+		"does": k.does, "does more": k.does, "round": k.round, "round more": k.round, "round again": k.round,
+		"tick":  func(*rapid.T) { k.must(k.Watch(ctx)) },
+		"power": k.power, "comes": k.comes, "people": k.people,
+		"": func(t *rapid.T) {
+			k.check(t)
+			k.reached[k.now().Phase]++
+		},
+	})
+	k.heal(r)
+}
+
 func TestNoOrderOfEventsCutsAnybodyOff(t *testing.T) {
 	// Each walk has a state machine and a CA of its own.
 	statetest.Walks(t, 8, 50)
 	reached, ends := map[fleetphases.Phase]int{}, map[fleetphases.Phase]int{}
 	rapid.Check(t, func(r *rapid.T) {
-		k := &walk{beings: newBeings(t), ends: ends}
-		k.begin()
-		r.Repeat(map[string]func(*rapid.T){
-			"does": k.does, "does more": k.does, "round": k.round, "round more": k.round, "round again": k.round,
-			"tick":  func(*rapid.T) { k.must(k.Watch(ctx)) },
-			"power": k.power, "comes": k.comes, "people": k.people,
-			"": func(t *rapid.T) {
-				k.check(t)
-				reached[k.now().Phase]++
-			},
-		})
-		k.heal(r)
+		k := &walk{beings: newBeings(t), reached: reached, ends: ends}
+		k.run(r)
 	})
 	t.Logf("steps by phase: %v; ends: %v", reached, ends)
 }
