@@ -30,6 +30,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/metrics"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // Era gives a state a new set of controllers, after a restore or the loss of the majority. It applies ordinary
@@ -84,16 +85,33 @@ func (l *privateLog) Propose(ctx context.Context, p state.Proposal) (state.Resul
 	if err := l.store.Check(e); err != nil {
 		return state.Result{}, err
 	}
+
+	result, err := l.apply(ctx, e, now)
+	if fault.HasReason(err, state.DecisionStale) { // the entry has stepped the clock, which changes what the decision read
+		return l.apply(ctx, e, now)
+	}
+	return result, err
+}
+
+// apply stamps an envelope and decides it, as a leader does, and applies it at the next index.
+func (l *privateLog) apply(ctx context.Context, e *clusterv1.Envelope, now time.Time) (state.Result, error) {
+	index := l.index + 1
+	if l.index == 0 {
+		index = members.EraStart(max(l.store.Applied(), l.floor), now)
+	}
+
 	l.store.Stamp(e, time.Now())
+	if l.store.NeedsDecision(e) {
+		if err := l.store.Decide(ctx, e, index); err != nil {
+			return state.Result{}, fmt.Errorf("decide %s: %w", e.Kind, err)
+		}
+	}
 	data, err := proto.Marshal(e)
 	if err != nil {
 		return state.Result{}, err
 	}
-	if l.index == 0 {
-		l.index = members.EraStart(max(l.store.Applied(), l.floor), now)
-	} else {
-		l.index++
-	}
+
+	l.index = index
 	out, ok := l.store.Apply(&raft.Log{Index: l.index, Term: l.term, Type: raft.LogCommand, Data: data}).(*clusterv1.Outcome)
 	if !ok {
 		return state.Result{}, fmt.Errorf("entry %d was answered with no outcome", l.index)
