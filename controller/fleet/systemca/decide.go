@@ -22,7 +22,7 @@ type Decision struct {
 	Reasons []Reason
 }
 
-// Decide returns the next action. It is pure: the same view gives the same decision on every controller.
+// Decide returns the next action. It is pure: the same view gives the same decision.
 func (g Gates) Decide(v View) Decision {
 	if v.Phase.Ended() {
 		return Decision{Action: Rest}

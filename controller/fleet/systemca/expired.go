@@ -32,7 +32,8 @@ func (v View) withoutOperator(since time.Time) View {
 	return v
 }
 
-// checkRootSigns refuses a command that has made an expired root the active one.
+// checkRootSigns refuses a command that has made an expired root the active one. It runs in Apply, so it and rootExpired change
+// only behind a gate.
 func checkRootSigns(a *state.Apply) error {
 	sys, err := authority.InState(a.Context(), a.Querier(), authority.SystemName)
 	if err != nil {

@@ -21,10 +21,10 @@ func (m machine) module() state.Module {
 		Migrations:  []state.Migration{{Number: 718, SQL: schema}},
 		Alterations: []state.Alteration{{Number: 9610}, {Number: 9990}},
 		Commands: func(r *state.Registry) {
-			state.Handle(r, m.applyStart)
-			state.Handle(r, m.applyAdvance)
-			state.Handle(r, m.applyControl)
-			state.Handle(r, m.applyRetire)
+			state.HandleDecided(r, decideStart, storeResult)
+			state.HandleDecided(r, m.decideAdvance, storeResult)
+			state.HandleDecided(r, decideControl, storeWithoutReply)
+			state.HandleDecided(r, m.decideRetire, storeWithoutReply)
 			state.Handle(r, applySaw)
 		},
 		TenantData: []state.TenantData{{Tables: "identity_sightings system_rotation_exceptions",

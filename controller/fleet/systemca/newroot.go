@@ -23,8 +23,8 @@ func (n NewRoot) resolve(present *authority.Issuer) (o authority.SuccessionOptio
 }
 
 // newRootOf reads the choices from what a command brings, so that the plan's hash covers what really happens.
-func newRootOf(a *state.Apply, c *clusterv1.StartSystemRotation) (NewRoot, error) {
-	holder, err := keyring.HolderOf(a.Context(), a.Querier(), c.GetRoot().GetKey())
+func newRootOf(in *state.Deciding, c *clusterv1.StartSystemRotation) (NewRoot, error) {
+	holder, err := keyring.HolderOf(in.Context(), in.Querier(), c.GetRoot().GetKey())
 	return NewRoot{KeyProtection: holder.Flag(), KeyLost: len(c.NewWithOld)+len(c.OldWithNew) == 0}, err
 }
 

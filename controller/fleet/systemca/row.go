@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -72,44 +71,4 @@ func listRows(ctx context.Context, q state.Querier) ([]row, error) {
 		out = append(out, r)
 	}
 	return out, rows.Err()
-}
-
-func insertRow(a *state.Apply, r row) error {
-	now := a.Now.UnixMilli()
-	_, err := a.Exec(`INSERT INTO system_rotations (name, phase, paused, issuer_before, issuer_after, new_with_old, old_with_new, turn, plan_hash, reason, actor, created_ms, phase_ms, ended_ms, revision)
-		VALUES (?,?,0,?,?,?,?,'',?,?,?,?,?,0,?)`, r.name, string(r.phase), r.before, r.after, r.newWithOld, r.oldWithNew,
-		r.planHash, r.reason, a.Envelope.GetActor(), now, now, int64(a.Index))
-	a.Touch(state.Created, r.name)
-	return err
-}
-
-// enterPhase moves a rotation to another phase.
-func enterPhase(a *state.Apply, r row, to phases.Phase, message string) error {
-	now, ended := a.Now.UnixMilli(), int64(0)
-	if to.Ended() {
-		ended = now
-	}
-	if _, err := a.Exec(`UPDATE system_rotations SET phase = ?, turn = '', phase_ms = ?, ended_ms = ?, revision = ? WHERE name = ?`,
-		string(to), now, ended, int64(a.Index), r.name); err != nil {
-		return err
-	}
-	r.phase = to
-	return addEvent(a, r, message)
-}
-
-// addEvent adds a line to the timeline.
-func addEvent(a *state.Apply, r row, message string) error {
-	_, err := a.Exec(`INSERT INTO system_rotation_events (rotation, idx, part, time_ms, phase, message, actor)
-		SELECT ?1, ?2, (SELECT count(*) FROM system_rotation_events WHERE rotation = ?1 AND idx = ?2), ?3, ?4, ?5, ?6`,
-		r.name, int64(a.Index), a.Now.UnixMilli(), string(r.phase), message, a.Envelope.GetActor())
-	a.Touch(state.Updated, r.name)
-	return err
-}
-
-// switchRoots makes the root named by signs the active one, and puts the root named by other into state st.
-func (r row) switchRoots(a *state.Apply, signs, other string, st authority.State) error {
-	if err := authority.SetSystemRoot(a, other, st); err != nil {
-		return err
-	}
-	return authority.SetSystemRoot(a, signs, authority.Active)
 }

@@ -193,7 +193,7 @@ func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []
 	return r.Get(ctx, name)
 }
 
-// Watch advances the running rotation if a step is due. The leader calls it periodically; Apply repeats the decision.
+// Watch advances the running rotation if a step is due. The leader calls it periodically; the command decides again, on the latest state.
 func (r *Rotations) Watch(ctx context.Context) error {
 	name, err := state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (string, error) {
 		x, ok, err := runningRotation(ctx, q)

@@ -2,7 +2,7 @@
 // distribute -> reissue -> reissued -> retire -> done. A rollback is possible until the retire.
 //
 // Its invariant: every controller, and every agent that is not excepted, can verify its peers and is accepted by them.
-// Apply checks the gates again for each transition, and a gate that lacks information refuses. Package authority
+// The leader checks the gates for each transition, and a gate that lacks information refuses. Package authority
 // creates the keys and certificates. Controllers observe in handshakes which identities are in use, and report them
 // with SawIdentities.
 package systemca
@@ -62,7 +62,7 @@ type Identity struct {
 	id string // SPIFFE ID
 }
 
-// View is the only input of decisions. Apply and readers both load it from the state.
+// View is the only input of decisions. The leader and readers both load it from the state.
 type View struct {
 	Now    time.Time
 	Phase  phases.Phase

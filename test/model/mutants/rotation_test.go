@@ -25,12 +25,15 @@ const (
 	levelFile   = "internal/topology/spread.go"
 	probeFile   = "agent/survey/ring.go"
 
-	sysGates   = "controller/fleet/systemca/gate.go"
-	sysDecide  = "controller/fleet/systemca/decide.go"
-	sysApply   = "controller/fleet/systemca/apply.go"
-	sysView    = "controller/fleet/systemca/view.go"
-	sysWish    = "controller/fleet/systemca/service.go"
-	phasesFile = "controller/fleet/rotation/phases/phases.go"
+	sysGates     = "controller/fleet/systemca/gate.go"
+	sysDecide    = "controller/fleet/systemca/decide.go"
+	sysApply     = "controller/fleet/systemca/apply.go"
+	sysCommands  = "controller/fleet/systemca/commands.go"
+	sysResult    = "controller/fleet/systemca/result.go"
+	sysSightings = "controller/fleet/systemca/sightings.go"
+	sysView      = "controller/fleet/systemca/view.go"
+	sysWish      = "controller/fleet/systemca/service.go"
+	phasesFile   = "controller/fleet/rotation/phases/phases.go"
 )
 
 var rotationEdits = []edit{
@@ -231,25 +234,26 @@ var rotationEdits = []edit{
 	{sysDecide, `return StepWithdraw, phases.Withdrawing`, `return StepUndone, phases.Withdrawing`},
 	{sysDecide, `return StepReissue, phases.Reissue`, `return StepUndone, phases.Reissue`},
 
-	{sysApply, `if len(p.Blockers) > 0 {`, `if false {`},
-	{sysApply, `if p.Hash != hex.EncodeToString(c.PlanHash) {`, `if false && p.Hash != hex.EncodeToString(c.PlanHash) {`},
-	{sysApply, `if err := checkNewRoot(p.issuer, c, chosen.KeyLost); err != nil {`, `if err := checkNewRoot(p.issuer, c, chosen.KeyLost); false && err != nil {`},
+	{sysCommands, `if len(p.Blockers) > 0 {`, `if false {`},
+	{sysCommands, `if p.Hash != hex.EncodeToString(c.PlanHash) {`, `if false && p.Hash != hex.EncodeToString(c.PlanHash) {`},
+	{sysApply, `if err := checkNewRoot(a, s); err != nil {`, `if err := checkNewRoot(a, s); false && err != nil {`},
 	{sysApply, "if _, err := a.Exec(`DELETE FROM identity_sightings`); err != nil {", `if err := error(nil); err != nil {`},
-	{sysApply, `err = r.switchRoots(a, r.after, r.before, authority.Trusted)`, `err = r.switchRoots(a, r.after, r.before, authority.Retired)`},
-	{sysApply, `err = r.switchRoots(a, r.before, r.after, authority.Retired)`, `err = r.switchRoots(a, r.before, r.after, authority.Trusted)`},
-	{sysApply, `if len(c.Exceptions) > 0 && c.Verb != "resume" {`, `if false {`},
-	{sysApply, `case r.phase == phases.Retire:`, `case false:`},
-	{sysApply, `case r.phase.Undo():`, `case false:`},
-	{sysApply, `case reason == "":`, `case false:`},
-	{sysApply, `case r.phase != phases.Reissued:`, `case false:`},
-	{sysApply, `case c.Reason == "":`, `case false:`},
-	{sysApply, `if retirePlan(r, v, m.gates).Hash != hex.EncodeToString(c.PlanHash) {`, `if false && retirePlan(r, v, m.gates).Hash != hex.EncodeToString(c.PlanHash) {`},
-	{sysApply, `if reasons := m.gates.Ask(StepRetire, v); len(reasons) > 0 {`, `if reasons := m.gates.Ask(StepRetire, v); false && len(reasons) > 0 {`},
-	{sysApply, `case v.Identities[i].Kind == Controller:`, `case false:`},
-	{sysApply, `if len(names) > 0 && reason == "" {`, `if false {`},
-	{sysApply, `return enterPhase(a, r, phases.Undoing, "turned round: "+reason)`, `return enterPhase(a, r, phases.Withdrawing, "turned round: "+reason)`},
-	{sysApply, `id.Path == c.By && others {`, `id.Path == c.By && others && false {`},
-	{sysApply, `id.Path == c.By && others {`, `id.Path == c.By && (others || len(all) > 1) {`},
+	{sysResult, `{Active: r.after, Other: r.before}`, `{Active: r.after, Other: r.before, RetiresOther: true}`},
+	{sysResult, `{Active: r.before, Other: r.after, RetiresOther: true}`, `{Active: r.before, Other: r.after}`},
+	{sysCommands, `if len(c.Exceptions) > 0 && c.Verb != "resume" {`, `if false {`},
+	{sysCommands, `case r.phase == phases.Retire:`, `case false:`},
+	{sysCommands, `case r.phase.Undo():`, `case false:`},
+	{sysCommands, `case reason == "":`, `case false:`},
+	{sysCommands, `case r.phase != phases.Reissued:`, `case false:`},
+	{sysCommands, `case c.Reason == "":`, `case false:`},
+	{sysCommands, `if retirePlan(r, v, m.gates).Hash != hex.EncodeToString(c.PlanHash) {`, `if false && retirePlan(r, v, m.gates).Hash != hex.EncodeToString(c.PlanHash) {`},
+	{sysCommands, `if reasons := m.gates.Ask(StepRetire, v); len(reasons) > 0 {`, `if reasons := m.gates.Ask(StepRetire, v); false && len(reasons) > 0 {`},
+	{sysCommands, `case v.Identities[i].Kind == Controller:`, `case false:`},
+	{sysCommands, `if len(names) > 0 && reason == "" {`, `if false {`},
+	{sysCommands, `r.enter(phases.Undoing,`, `r.enter(phases.Withdrawing,`},
+	{sysApply, `return checkRootSigns(a)`, `return nil`},
+	{sysSightings, `id.Path == c.By && others {`, `id.Path == c.By && others && false {`},
+	{sysSightings, `id.Path == c.By && others {`, `id.Path == c.By && (others || len(all) > 1) {`},
 
 	{sysView, `if m.Trusted() {`, `if m.State == members.Unsealed {`},
 	{sysView, `q.QueryContext(ctx, selectSightings)`, "q.QueryContext(ctx, selectSightings+` OR true`)"},
@@ -259,7 +263,7 @@ var rotationEdits = []edit{
 
 	{sysWish, `!leaf.NotAfter.After(w.Stray[id].NotAfter) ||`, `false ||`},
 	{sysWish, `|| bytes.Equal(w.Foreign[id], sum[:])`, `|| false && bytes.Equal(w.Foreign[id], sum[:])`},
-	{sysApply, `if leaf.Issuer == "" {`, `if false {`},
+	{sysSightings, `if leaf.Issuer == "" {`, `if false {`},
 	{sysView, `s.stray[id] = leaf.Seq < l.Seq`, `s.stray[id] = false && leaf.Seq < l.Seq`},
 	{sysWish, `if x.phase.Undo() {`, `if false {`},
 	{sysWish, `if len(w.Bundle) > 1 && !x.keyLost() {`, `if false {`},
