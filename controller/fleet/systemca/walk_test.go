@@ -22,6 +22,7 @@ import (
 type walk struct {
 	*beings
 	joined int
+	late   []*lateDecision
 	// reached counts steps by phase, and ends counts walks by their last phase.
 	reached, ends map[fleetphases.Phase]int
 }
@@ -83,6 +84,7 @@ func (k *walk) power(t *rapid.T) {
 	}
 	if b.controller() && b.image != nil && len(k.bundle()) == 2 && rapid.IntRange(0, 3).Draw(t, "old disk") == 0 {
 		k.log.Clock.Advance(21 * time.Second)
+		k.late = nil // no entry takes that long while the log is idle: controllers report sightings every few seconds
 		b.image()
 	}
 	k.wake(b)
@@ -213,6 +215,7 @@ func (k *walk) run(r *rapid.T) {
 		"does": k.does, "does more": k.does, "round": k.round, "round more": k.round, "round again": k.round,
 		"tick":  func(*rapid.T) { k.must(k.Watch(ctx)) },
 		"power": k.power, "comes": k.comes, "people": k.people,
+		"delay": k.delay, "deliver": k.deliver,
 		"": func(t *rapid.T) {
 			k.check(t)
 			k.reached[k.now().Phase]++
