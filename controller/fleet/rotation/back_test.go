@@ -59,7 +59,11 @@ func adopted(t *testing.T, size int, without string) *world {
 
 func adoptedWith(t *testing.T, size int, without string, waves rotation.Waves) *world {
 	t.Helper()
-	w := newWorldWith(t, 0, without, waves)
+	return newWorldWith(t, 0, without, waves).adopt(size)
+}
+
+func (w *world) adopt(size int) *world {
+	w.t.Helper()
 	for i := range size {
 		w.nodes = append(w.nodes, w.theirMember("n"+string(rune('1'+i)), i+1))
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -67,7 +68,8 @@ type world struct {
 	emergency   bool            // rotations are emergencies, but for what keep names
 	keep        []string
 	keyspaces   *agentv1.Keyspaces
-	racks       int // 0: each node stands in one of its own
+	racks       int    // 0: each node stands in one of its own
+	store       string // the name of each node's only store
 }
 
 // member is a node with its agent and what its Cassandra has loaded.
@@ -144,7 +146,7 @@ func newWorldOf(t testing.TB, size int, without string, waves rotation.Waves, of
 func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.Log, without string, waves rotation.Waves,
 	ofYoung algorithm.Key) *world {
 	t.Helper()
-	w := &world{t: t, down: map[string]bool{}}
+	w := &world{t: t, down: map[string]bool{}, store: "node"}
 	gates := []move.Gates{rotation.GuardWithout(without)}
 	if waves == (rotation.Rollouts{}) {
 		gates = append(gates, rollout.Gate{})
@@ -219,7 +221,7 @@ func (w *world) join(node string, number int, changes ...func(*member)) *member 
 	m.instance = &agentv1.InstanceFacts{ClusterName: "ring", Datacenter: "dc1", Rack: w.rack(node, number),
 		CassandraVersion: "5.0.8", Internode: required, Client: required, ListenAddress: address,
 		HostId: h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]}
-	m.store = &agentv1.StoreFacts{Store: "node", State: agentv1.InstallState_INSTALL_STATE_ABSENT,
+	m.store = &agentv1.StoreFacts{Store: w.store, State: agentv1.InstallState_INSTALL_STATE_ABSENT,
 		Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: address, Port: 7000}}}
 	if w.cql {
 		m.store.Ports = append(m.store.Ports, &agentv1.Port{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: address, Port: 9042})
@@ -309,7 +311,7 @@ func (m *member) claim(kind agentv1.MoveKind) (string, error) {
 	m.w.serial++
 	t := m.target().Stores[0]
 	c, _, err := m.w.fleet.Claim(ctx, m.uid,
-		&agentv1.ClaimMoveRequest{Node: m.name, Incarnation: m.incarnation, Store: "node", Generation: t.Generation,
+		&agentv1.ClaimMoveRequest{Node: m.name, Incarnation: m.incarnation, Store: m.w.store, Generation: t.Generation,
 			Kind: kind, PlanHash: t.PlanHash,
 			KeystoreSha256: m.store.KeystoreSha256, TruststoreSha256: m.store.TruststoreSha256, RequestId: fmt.Sprint("r", m.w.serial)})
 	return c, err
@@ -337,7 +339,7 @@ func (m *member) tryIssue(claim string) error {
 	got, err := m.w.issuance.Issue(ctx,
 		issuance.Request{RequestID: rand.Text(), Actor: "agent", Tenant: "default", Authority: o.Authority, Region: "eu",
 			Template: "node", CSR: csr, Names: names,
-			Node: m.name, Incarnation: m.incarnation, Store: "node", Claim: claim})
+			Node: m.name, Incarnation: m.incarnation, Store: m.w.store, Claim: claim, PeersOf: peers.SignerOf(m.name, m.w.store)})
 	if err != nil {
 		return err
 	}
@@ -381,6 +383,7 @@ func (m *member) files() {
 	if m.trusted[theirs] {
 		m.store.Anchors = append(m.store.Anchors, theirAnchor[:])
 	}
+	m.loadPeerCAs()
 	sum := sha256.Sum256([]byte(fmt.Sprint(m.trusted)))
 	m.store.TruststoreSha256 = sum[:]
 }

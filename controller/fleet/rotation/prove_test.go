@@ -15,7 +15,7 @@ func (m *member) prove(claim string) {
 	m.w.must(err)
 	tasks, prober, err := m.w.fleet.RequestProofs(ctx,
 		record.Caller{UID: m.uid, Incarnation: m.incarnation, Node: m.name, Cluster: cluster},
-		&agentv1.RequestProofsRequest{Claim: claim, Store: "node", Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, m.w.present)
+		&agentv1.RequestProofsRequest{Claim: claim, Store: m.w.store, Ports: m.store.Ports, LeafSha256: m.store.LeafSha256}, m.w.present)
 	m.w.must(err)
 	i := slices.IndexFunc(m.w.nodes, func(n *member) bool { return n.name == prober })
 	if i < 0 {
