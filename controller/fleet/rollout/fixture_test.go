@@ -82,7 +82,7 @@ func owner() state.Module {
 		state.HandleDecided(r, func(in *state.Deciding, c *clusterv1.StartRotation) (*resultsv1.RolloutStart, error) {
 			s := rollout.DefaultSpec(c.Cluster, rollout.Renew)
 			s.Owner = c.Cluster + "/rotations/r1"
-			return rollout.DecideStart(in, s)
+			return rollout.DecideStart(in, s, nil)
 		}, func(a *state.Apply, start *resultsv1.RolloutStart) (*clusterv1.StartRotationReply, error) {
 			return &clusterv1.StartRotationReply{Name: start.Rollout}, rollout.Begin(a, start)
 		})

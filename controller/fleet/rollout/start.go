@@ -1,7 +1,9 @@
 package rollout
 
 import (
+	"cmp"
 	"encoding/hex"
+	"slices"
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
@@ -22,7 +24,7 @@ func decideStart(in *state.Deciding, c *clusterv1.StartRollout) (*resultsv1.Roll
 		return nil, fault.New(fault.Refused, "step-of-rotation",
 			"a rollout of kind %s is a step of a rotation, which proves what must be proved before", s.Kind).Do("use `csm rotation plan`")
 	}
-	p, err := planOf(in, s)
+	p, nodes, err := planOf(in, s, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -31,40 +33,56 @@ func decideStart(in *state.Deciding, c *clusterv1.StartRollout) (*resultsv1.Roll
 			"the plan is no longer what would be done: nodes, stores or their generations are others by now").
 			Do("make it again with `csm rollout plan`, look at it, then start that")
 	}
-	return startOf(in, p)
+	return startOf(in, p, nodes)
 }
 
 // DecideStart plans a rollout on behalf of an owner, such as a rotation, whose plan was already reviewed. Begin stores it.
-func DecideStart(in *state.Deciding, s Spec) (*resultsv1.RolloutStart, error) {
+// raised holds the requests that the owner stores first, in the same command.
+func DecideStart(in *state.Deciding, s Spec, raised []move.Request) (*resultsv1.RolloutStart, error) {
 	if s.Owner == "" {
 		return nil, fault.New(fault.Internal, "no-owner", "a rollout that no operator starts needs an owner")
 	}
-	p, err := planOf(in, s)
+	p, nodes, err := planOf(in, s, raised)
 	if err != nil {
 		return nil, err
 	}
-	return startOf(in, p)
+	return startOf(in, p, nodes)
 }
 
-func planOf(in *state.Deciding, s Spec) (Plan, error) {
+func planOf(in *state.Deciding, s Spec, raised []move.Request) (Plan, []move.Standing, error) {
 	if err := record.ScopeExists(in, s.Cluster); err != nil {
-		return Plan{}, err
+		return Plan{}, nil, err
 	}
 	if r, err := liveRow(in.Context(), in.Querier(), s.Cluster); err != nil {
-		return Plan{}, err
+		return Plan{}, nil, err
 	} else if r != nil {
-		return Plan{}, fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring, and there is one rollout at a time%s",
+		return Plan{}, nil, fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring, and there is one rollout at a time%s",
 			shortName(r.name), r.state, r.spec.automaticNote()).
 			Do("wait for its end, or `csm rollout abort %s`", shortName(r.name))
 	}
 	nodes, err := nodesForPlan(in.Context(), in.Querier(), s.Cluster, in.Now)
 	if err != nil {
-		return Plan{}, err
+		return Plan{}, nil, err
 	}
-	return MakePlan(s, nodes, in.Now, Pace{})
+
+	for _, w := range raised {
+		noteRequest(move.StandingOf(nodes, w.Node), w, in.Index)
+	}
+	p, err := MakePlan(s, nodes, in.Now, Pace{})
+	return p, nodes, err
 }
 
-func startOf(in *state.Deciding, p Plan) (*resultsv1.RolloutStart, error) {
+// noteRequest makes the changes of move.Raise to what a plan reads of a node.
+func noteRequest(n *move.Standing, w move.Request, generation uint64) {
+	n.Stores = slices.Clone(n.Stores) // the state's cache may share them
+	for i := range n.Stores {
+		if s := &n.Stores[i]; s.Store == w.Store {
+			s.Generation, s.Authority, s.Named = generation, cmp.Or(w.Authority, s.Authority), cmp.Or(w.Authority, s.Named)
+		}
+	}
+}
+
+func startOf(in *state.Deciding, p Plan, nodes []move.Standing) (*resultsv1.RolloutStart, error) {
 	spec, err := p.marshal()
 	if err != nil {
 		return nil, err
@@ -72,10 +90,6 @@ func startOf(in *state.Deciding, p Plan) (*resultsv1.RolloutStart, error) {
 	hash, err := hex.DecodeString(p.Hash)
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Internal, "bad-hash", "the plan's hash")
-	}
-	nodes, err := move.Standings(in.Context(), in.Querier(), p.Cluster, in.Now)
-	if err != nil {
-		return nil, err
 	}
 
 	start := &resultsv1.RolloutStart{Rollout: nameOf(p.Cluster, p.Kind+"-"+strconv.FormatUint(in.Index, 10)), Cluster: p.Cluster,

@@ -3,14 +3,15 @@ package rotation
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -29,94 +30,69 @@ func asidesOf(ctx context.Context, q state.Querier, rotation string) ([]Aside, e
 }
 
 func asidesWhere(ctx context.Context, q state.Querier, where string, args ...any) ([]Aside, error) {
-	rows, err := q.QueryContext(ctx,
-		`SELECT host_id, node, incarnation, reason, actor, time_ms FROM rotation_asides WHERE `+where+
-			` ORDER BY host_id, rotation`, args...)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	var out []Aside
-	for rows.Next() {
-		var x Aside
+	return state.Collect(ctx, q, func(row state.Scanner) (x Aside, err error) {
 		var ms int64
-		if err := rows.Scan(&x.HostID, &x.Node, &x.Incarnation, &x.Reason, &x.Actor, &ms); err != nil {
-			return nil, err
-		}
+		err = row.Scan(&x.HostID, &x.Node, &x.Incarnation, &x.Reason, &x.Actor, &ms)
 		x.Time = state.Time(ms)
-		out = append(out, x)
-	}
-	return out, rows.Err()
+		return x, err
+	}, `SELECT host_id, node, incarnation, reason, actor, time_ms FROM rotation_asides WHERE `+where+` ORDER BY host_id, rotation`, args...)
 }
 
 func exceptionsOf(ctx context.Context, q state.Querier, rotation string) (map[string]bool, error) {
-	rows, err := q.QueryContext(ctx, `SELECT client FROM rotation_exceptions WHERE rotation = ? ORDER BY client`, rotation)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
+	names, err := state.Collect(ctx, q, state.Text, `SELECT client FROM rotation_exceptions WHERE rotation = ? ORDER BY client`, rotation)
 	out := map[string]bool{}
-	for rows.Next() {
-		var c string
-		if err := rows.Scan(&c); err != nil {
-			return nil, err
-		}
-		out[c] = true
+	for _, name := range names {
+		out[name] = true
 	}
-	return out, rows.Err()
+	return out, err
 }
 
-// applySetAside excludes a member from the gates. It must be down, because a live member without the new anchors would
+// decideSetAside excludes a member from the gates. It must be down, because a live member without the new anchors would
 // be cut off. An automatic rotation may do that to a member whose agent is revoked.
-func (m machine) applySetAside(a *state.Apply, c *clusterv1.SetAsideMember) (*clusterv1.Empty, error) {
-	r, err := getRow(a.Context(), a.Querier(), c.Name)
+func (m machine) decideSetAside(in *state.Deciding, c *clusterv1.SetAsideMember) (*result, error) {
+	d, err := m.deciderOfRunning(in, c.Name)
 	switch {
 	case err != nil:
 		return nil, err
-	case r.phase.Ended():
-		return nil, errEnded(r)
 	case c.Reason == "":
 		return nil, fault.NoReason()
 	}
-	members, _, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).loadMembers()
+	s := d.loader()
+	members, _, err := s.loadMembers()
 	if err != nil {
 		return nil, err
 	}
-	for _, x := range members {
-		switch {
-		case x.HostID != c.Member && (x.Node == "" || x.Node != c.Member):
-			continue
-		case x.Incarnation != c.Incarnation:
-			return nil, fault.New(fault.Stale, "other-incarnation", "%.200q is at incarnation %d, not %d", c.Member,
-				x.Incarnation, c.Incarnation).Do("look again: `csm rotation explain`")
-		case x.Up && !x.isRevoked:
-			return nil, fault.New(fault.Refused, "member-up",
-				"%.200q is up: a member that serves cannot be left out, it would lose its peers", c.Member).
-				Do("let it take the new trust: `csm why NODE`; or stop its Cassandra first")
-		}
-		if _, err := a.Exec(`INSERT INTO rotation_asides (rotation, host_id, node, incarnation, reason, actor, time_ms) VALUES (?,?,?,?,?,?,?)
-			ON CONFLICT (rotation, host_id) DO UPDATE SET incarnation = excluded.incarnation, node = excluded.node, reason = excluded.reason, actor = excluded.actor, time_ms = excluded.time_ms`,
-			r.name, x.HostID, x.Node, x.Incarnation, c.Reason, a.Envelope.GetActor(), a.Now.UnixMilli()); err != nil {
-			return nil, err
-		}
-		if err := addEvent(a, r, "set aside "+c.Member+": "+c.Reason); err != nil {
-			return nil, err
-		}
-		if x.Node != "" { // an open request would keep the other members waiting
-			if err := fleet.WithdrawLinkRequest(a, x.Node); err != nil {
-				return nil, err
-			}
-		}
-		v, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).fullView(m.waves)
-		if err != nil {
-			return nil, err
-		}
-		if err := m.excuseFromWaves(a, r, v); err != nil {
-			return nil, err
-		}
-		return &clusterv1.Empty{}, m.raiseLateMembers(a, r, v)
+
+	at := slices.IndexFunc(members, func(x Member) bool { return x.HostID == c.Member || x.Node != "" && x.Node == c.Member })
+	if at < 0 {
+		return nil, fault.New(fault.NotFound, "no-member", "the ring has no member %.200q", c.Member).Do("see `csm rotation explain`")
 	}
-	return nil, fault.New(fault.NotFound, "no-member", "the ring has no member %.200q", c.Member).Do("see `csm rotation explain`")
+	x := members[at]
+	switch {
+	case x.Incarnation != c.Incarnation:
+		return nil, fault.New(fault.Stale, "other-incarnation", "%.200q is at incarnation %d, not %d", c.Member,
+			x.Incarnation, c.Incarnation).Do("look again: `csm rotation explain`")
+	case x.Up && !x.isRevoked:
+		return nil, fault.New(fault.Refused, "member-up",
+			"%.200q is up: a member that serves cannot be left out, it would lose its peers", c.Member).
+			Do("let it take the new trust: `csm why NODE`; or stop its Cassandra first")
+	}
+
+	d.add(&effect{Kind: &resultsv1.RotationEffect_Aside_{
+		Aside: &resultsv1.RotationEffect_Aside{HostId: x.HostID, Node: x.Node, Incarnation: x.Incarnation, Reason: c.Reason}}})
+	d.addEvent("set aside %s: %s", c.Member, c.Reason)
+	if x.Node != "" { // an open request would keep the other members waiting
+		d.add(&effect{Kind: &resultsv1.RotationEffect_LinkWithdrawal{LinkWithdrawal: x.Node}})
+	}
+
+	s.unstoredAsides = []Aside{{HostID: x.HostID, Incarnation: x.Incarnation, Reason: c.Reason}}
+	v, err := s.ringView(m.waves)
+	if err != nil {
+		return nil, err
+	}
+	d.excuseFromWaves(v)
+	_, err = d.raiseLateMembers(v)
+	return d.result, err
 }
 
 // hasReturned reports whether a member that was set aside is up again.
@@ -136,62 +112,67 @@ func excludedMembers(v View) (out []string) {
 }
 
 // excuseFromWaves tells the running waves which members to skip.
-func (m machine) excuseFromWaves(a *state.Apply, r row, v View) error {
-	if !r.hasWaves() {
-		return nil
+func (d *decider) excuseFromWaves(v View) {
+	if d.r.hasWaves() {
+		d.add(&effect{Kind: &resultsv1.RotationEffect_WavesExcused{WavesExcused: &resultsv1.RotationEffect_Names{Values: excludedMembers(v)}}})
 	}
-	return m.waves.Excuse(a, r.rollout, excludedMembers(v))
 }
 
 // includeReturned deletes the Aside of each member that is up again. If it goes down later, the rotation waits for it.
-func (m machine) includeReturned(a *state.Apply, r row, v *View) error {
+func (d *decider) includeReturned(v *View) {
 	came := false
 	for i := range v.Members {
-		x := &v.Members[i]
-		if !x.hasReturned() {
-			continue
-		}
-		if _, err := a.Exec(`DELETE FROM rotation_asides WHERE rotation = ? AND host_id = ?`, r.name, x.HostID); err != nil {
-			return err
-		}
-		x.Aside, came = "", true
-		if err := addEvent(a, r, x.Name+", which was set aside, is up: it counts again"); err != nil {
-			return err
+		if x := &v.Members[i]; x.hasReturned() {
+			x.Aside, came = "", true
+			d.add(&effect{Kind: &resultsv1.RotationEffect_IncludedHost{IncludedHost: x.HostID}})
+			d.addEvent("%s, which was set aside, is up: it counts again", x.Name)
 		}
 	}
-	if !came {
-		return nil
+	if came {
+		d.excuseFromWaves(*v)
 	}
-	return m.excuseFromWaves(a, r, *v)
 }
 
 // raiseLateMembers raises the stores of members outside the waves, so that their agents catch up when they return.
-func (m machine) raiseLateMembers(a *state.Apply, r row, v View) error {
-	requests, err := r.pendingRequests(a.Context(), a.Querier(), m.waves, v)
-	for _, w := range requests {
-		if err == nil {
-			_, err = move.RaiseStore(a, w)
-		}
+func (d *decider) raiseLateMembers(v View) (raised []move.Request, err error) {
+	late := d.r.lateRequests(v)
+	if d.in.InForce(state.Release13) { // until then, raiseStores does this
+		late, err = withoutHeld(d.in.Context(), d.in.Querier(), d.waves, d.r.cluster, late)
 	}
-	return err
+
+	d.add(&effect{Kind: &resultsv1.RotationEffect_Requests_{Requests: late}})
+	for _, x := range late.GetRequests() {
+		raised = append(raised, toMoveRequest(x))
+	}
+	return raised, err
 }
 
-// pendingRequests returns the moves that members outside the waves need and have not been asked for yet.
-func (r row) pendingRequests(ctx context.Context, q state.Querier, waves Waves, v View) (out []move.Request, err error) {
+// lateRequests returns the moves that members need to catch up, and have not been asked for yet.
+func (r row) lateRequests(v View) *requests {
+	out := &requests{}
 	for _, m := range v.Members {
 		for _, s := range m.Stores {
 			w := r.moveRequest(m, s)
 			if w.Move == agentv1.MoveKind_MOVE_KIND_UNSPECIFIED || w.Move == s.Move && (w.Authority == "" || w.Authority == s.Signer) {
 				continue
 			}
-			held, err := waves.Holds(ctx, q, r.cluster, m.Node, s.Name)
-			if err != nil {
-				return nil, err
-			}
-			if !held {
-				w.Node, w.Store, w.Reason = m.Node, s.Name, fmt.Sprintf("%s: %s, alone", shortName(r.name), r.phase)
-				out = append(out, w)
-			}
+			out.Requests = append(out.Requests, &resultsv1.RotationEffect_Request{Node: m.Node, Store: s.Name, Move: w.Move,
+				Authority: w.Authority, TakeOver: w.TakeOver, Reason: fmt.Sprintf("%s: %s, alone", shortName(r.name), r.phase)})
+		}
+	}
+	return out
+}
+
+// withoutHeld leaves out the stores of the waves, whose requests must not be overridden.
+func withoutHeld(ctx context.Context, q state.Querier, waves Waves, cluster string, all *requests) (*requests, error) {
+	out := &requests{}
+	for _, x := range all.Requests {
+		held, err := waves.Holds(ctx, q, cluster, x.Node, x.Store)
+		if err != nil {
+			return nil, err
+		}
+		if !held {
+			out.Requests = append(out.Requests, x)
 		}
 	}
 	return out, nil
@@ -271,26 +252,11 @@ func (r row) caughtUp(v View) (out []Member) {
 	return out
 }
 
-// catchUpAfterEnd brings members up to date that return after the rotation has ended.
-func (m machine) catchUpAfterEnd(a *state.Apply, r row, v View) error {
-	if err := m.raiseLateMembers(a, r, v); err != nil {
-		return err
+// includeCaughtUp forgets the members that have returned after the rotation has ended, and are up to date.
+func (d *decider) includeCaughtUp(v View) {
+	for _, x := range d.r.caughtUp(v) {
+		d.add(&effect{Kind: &resultsv1.RotationEffect_IncludedHost{IncludedHost: x.HostID}})
+		d.add(&effect{Kind: &resultsv1.RotationEffect_CaughtUpHost{CaughtUpHost: x.HostID}})
+		d.addEvent("%s, which was set aside, is back and proved", x.Name)
 	}
-	for _, x := range r.caughtUp(v) {
-		if _, err := a.Exec(`DELETE FROM rotation_asides WHERE rotation = ? AND host_id = ?`, r.name, x.HostID); err != nil {
-			return err
-		}
-		if err := r.forgetMissed(a, x.HostID); err != nil {
-			return err
-		}
-		if err := addEvent(a, r, x.Name+", which was set aside, is back and proved"); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func errEnded(r row) error {
-	return fault.New(fault.Conflict, "rotation-ended", "the rotation %s has ended: %s", shortName(r.name), r.phase).
-		Do("see `csm rotation list`")
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// This file holds what Apply does for an automatic rotation: one of the kind Peer that the leader starts, to evict former peers.
+// This file decides the commands of an automatic rotation: one of the kind Peer that the leader starts, to evict former peers.
 
 // The audit events of StartEviction and StopEviction.
 var (
@@ -39,87 +39,69 @@ func automatic(cluster string) Wanted {
 	return Wanted{Cluster: cluster, Peers: true, isAutomatic: true}
 }
 
-// applyStartEviction starts an automatic rotation, or gives the running one another pace and reason.
-func (m machine) applyStartEviction(a *state.Apply, c *clusterv1.StartEviction) (*clusterv1.StartRotationReply, error) {
+// decideStartEviction starts an automatic rotation, or gives the running one another pace and reason.
+func (m machine) decideStartEviction(in *state.Deciding, c *clusterv1.StartEviction) (*result, error) {
+	if !in.InForce(state.Release13) {
+		return nil, state.NotUpgraded("automatic rotations begin when the upgrade of the controllers is finalized")
+	}
 	bake := time.Duration(c.BakeMs) * time.Millisecond
-	r, isRunning, err := runningRotation(a.Context(), a.Querier(), c.Cluster)
+	r, isRunning, err := runningRotation(in.Context(), in.Querier(), c.Cluster)
 	if err != nil {
 		return nil, err
 	}
+
 	if isRunning && r.isAutomatic() {
-		return &clusterv1.StartRotationReply{Name: r.name}, m.setBake(a, r, bake, c.Reason)
+		r.bake, r.reason = bake, c.Reason
+		d := m.newDecider(in, r)
+		d.saveRow()
+		if r.hasWaves() {
+			d.add(&effect{Kind: &resultsv1.RotationEffect_WavesBakeMs{WavesBakeMs: c.BakeMs}})
+		}
+		d.addEvent("the pause between waves is now %s: %s", bake, c.Reason)
+		return d.result, nil
 	}
 
-	p, r, err := m.planStart(a, automatic(c.Cluster))
+	p, r, err := m.planStart(in, automatic(c.Cluster))
 	if err != nil {
 		return nil, err
 	}
 	r.reason, r.planHash, r.bake = c.Reason, p.computeHash(), bake
-	return m.start(a, r, nil)
-}
-
-func (m machine) setBake(a *state.Apply, r row, bake time.Duration, reason string) error {
-	if _, err := a.Exec(`UPDATE rotations SET bake_ms = ?, reason = ?, updated_ms = ?, revision = ? WHERE name = ?`,
-		bake.Milliseconds(), reason, a.Now.UnixMilli(), a.Index, r.name); err != nil {
-		return fmt.Errorf("change the pace of %s: %w", r.name, err)
-	}
-
-	if r.hasWaves() {
-		if err := m.waves.SetBake(a, r.rollout, bake); err != nil {
-			return fmt.Errorf("change the pace of %s: %w", r.rollout, err)
-		}
-	}
-	return addEvent(a, r, fmt.Sprintf("the pause between waves is now %s: %s", bake, reason))
+	return m.start(in, r, nil)
 }
 
 const noNodesLeft = "the cluster has no node that CSM manages"
 
-func (m machine) applyStopEviction(a *state.Apply, c *clusterv1.StopEviction) (*clusterv1.Empty, error) {
-	r, err := getRow(a.Context(), a.Querier(), c.Name)
+func (m machine) decideStopEviction(in *state.Deciding, c *clusterv1.StopEviction) (*result, error) {
+	d, err := m.deciderOfRunning(in, c.Name)
 	if err != nil {
 		return nil, err
 	}
-	if r.phase.Ended() {
-		return nil, errEnded(r)
-	}
-	if !r.isAutomatic() {
-		return nil, fault.New(fault.Refused, "not-automatic", "an operator has started the rotation %s", shortName(r.name)).
+	if !d.r.isAutomatic() {
+		return nil, fault.New(fault.Refused, "not-automatic", "an operator has started the rotation %s", shortName(c.Name)).
 			Do("finish it, or roll it back")
 	}
-	return &clusterv1.Empty{}, m.abandon(a, r, noNodesLeft)
+
+	d.result.Abandonment = &resultsv1.RotationResult_Abandonment{Rotation: c.Name, Why: noNodesLeft}
+	return d.result, nil
 }
 
-// abandon ends an automatic rotation where it stands. That is safe in each phase, because all members trust every CA that still has
-// a leaf in service. The next rotation withdraws all peer CAs that a store has, or takes up the one on standby.
-func (m machine) abandon(a *state.Apply, r row, why string) error {
-	if err := m.controlWaves(a, r, "abort", why); err != nil {
-		return err
+// replaceAutomatic abandons the cluster's automatic rotation for an emergency.
+func (d *decider) replaceAutomatic() error {
+	r, isRunning, err := runningRotation(d.in.Context(), d.in.Querier(), d.r.cluster)
+	if isRunning && r.isAutomatic() {
+		d.result.Abandonment = &resultsv1.RotationResult_Abandonment{Rotation: r.name, Why: "an emergency rotation takes its place"}
 	}
-	if err := m.pinAuthority(a, r, ""); err != nil {
-		return err
-	}
-
-	// The next rotation changes these members too, and would otherwise be refused because they have missed this one.
-	if _, err := a.Exec(`DELETE FROM rotation_asides WHERE rotation = ?`, r.name); err != nil {
-		return fmt.Errorf("forget the members that %s has set aside: %w", r.name, err)
-	}
-	return enterPhase(a, r, phases.RolledBack, "stopped in phase "+string(r.phase)+": "+why)
-}
-
-// giveWay abandons a cluster's automatic rotation for an emergency.
-func (m machine) giveWay(a *state.Apply, cluster string) error {
-	r, isRunning, err := runningRotation(a.Context(), a.Querier(), cluster)
-	if err != nil || !isRunning || !r.isAutomatic() {
-		return err
-	}
-	return m.abandon(a, r, "an emergency rotation takes its place")
+	return err
 }
 
 // forgetEvicted drops the revoked members that were set aside. They never catch up: a host that joins again gets new stores.
-func forgetEvicted(a *state.Apply, r row) error {
-	_, err := a.Exec(`DELETE FROM rotation_asides WHERE rotation = ? AND NOT EXISTS (SELECT 1 FROM nodes n
-		JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
-		WHERE n.name = rotation_asides.node AND n.incarnation = rotation_asides.incarnation AND g.state <> ?) AND node <> ''`, r.name, record.Revoked)
+func (d *decider) forgetEvicted() error {
+	hosts, err := state.Collect(d.in.Context(), d.in.Querier(), state.Text, `SELECT host_id FROM rotation_asides x WHERE rotation = ? AND node <> ''
+		AND NOT EXISTS (SELECT 1 FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+		WHERE n.name = x.node AND n.incarnation = x.incarnation AND g.state <> ?) ORDER BY host_id`, d.r.name, record.Revoked)
+	for _, host := range hosts {
+		d.add(&effect{Kind: &resultsv1.RotationEffect_IncludedHost{IncludedHost: host}})
+	}
 	return err
 }
 

@@ -139,7 +139,7 @@ func (v View) waveWidth(kind string) int {
 	switch {
 	case !v.relaxes(relaxWidth):
 		return 0
-	case kind == waveTrust:
+	case kind == rollout.Trust:
 		return wideTrust
 	}
 	return v.Wide

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
@@ -97,11 +98,11 @@ func TestOnlyAnEmergencySetsTheWidthOfItsWaves(t *testing.T) {
 	t.Parallel()
 	v := emergency(phases.Reissue)
 	v.Wide = ring.RackWidth
-	if v.waveWidth(waveTrust) != wideTrust || v.waveWidth(waveLeaf) != ring.RackWidth || v.waveWidth(waveShrink) != ring.RackWidth ||
-		v.waveWidth(waveRenew) != ring.RackWidth {
-		t.Errorf("widths %d %d %d", v.waveWidth(waveTrust), v.waveWidth(waveLeaf), v.waveWidth(waveShrink))
+	if v.waveWidth(rollout.Trust) != wideTrust || v.waveWidth(rollout.Leaf) != ring.RackWidth || v.waveWidth(rollout.Shrink) != ring.RackWidth ||
+		v.waveWidth(rollout.Renew) != ring.RackWidth {
+		t.Errorf("widths %d %d %d", v.waveWidth(rollout.Trust), v.waveWidth(rollout.Leaf), v.waveWidth(rollout.Shrink))
 	}
-	if v.Emergency = false; v.waveWidth(waveTrust) != 0 {
+	if v.Emergency = false; v.waveWidth(rollout.Trust) != 0 {
 		t.Error("wide in peace")
 	}
 }

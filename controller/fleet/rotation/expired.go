@@ -3,8 +3,6 @@ package rotation
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -23,12 +21,4 @@ func (s *viewLoader) oldRootExpired() (expired bool, err error) {
 // waivedAfterExpiry reports whether a gate only keeps peers and clients of the old CA working until all trust the new one.
 func waivedAfterExpiry(code string, s Step) bool {
 	return (s == StepReissue || s == StepLeaf) && slices.Contains([]string{"installed", "trust-proved", "bundle-trust", "up"}, code)
-}
-
-// abortAfterExpiry ends the waves that were distributing trust when the old root expired.
-func (m machine) abortAfterExpiry(a *state.Apply, r row, v View) error {
-	if !v.Expired || v.Phase != phases.Distribute {
-		return nil
-	}
-	return m.controlWaves(a, r, "abort", "the old root has expired")
 }

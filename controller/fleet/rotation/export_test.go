@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/jonboulle/clockwork"
@@ -60,8 +61,20 @@ func ViewOf(a *state.Apply, cluster string) (View, error) {
 
 // CloseLinks asks a view's members to close the connections of a stage.
 func CloseLinks(a *state.Apply, v View, stage ring.LinkStage) error {
-	return closeLinks(a, row{}, v, Decision{Nodes: v.Members, Stage: stage})
+	d := machine{}.newDecider(nil, row{})
+	return errors.Join(d.closeLinks(v, Decision{Nodes: v.Members, Stage: stage}), d.writeAll(a))
 }
 
 // RetryLinks is what a resume does to the requests.
-var RetryLinks = retryLinks
+func RetryLinks(a *state.Apply, v View) error {
+	d := machine{}.newDecider(nil, row{})
+	d.retryLinks(v)
+	return d.writeAll(a)
+}
+
+func (d *decider) writeAll(a *state.Apply) (err error) {
+	for _, e := range d.result.Effects {
+		err = errors.Join(err, d.write(a, d.r, e))
+	}
+	return err
+}

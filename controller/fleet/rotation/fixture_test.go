@@ -26,6 +26,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -109,18 +110,26 @@ func (eager) Holds(context.Context, state.Querier, string, string, string) (bool
 	return false, nil
 }
 
-func (eager) Begin(a *state.Apply, x rotation.Wave) (string, error) {
+func (eager) Plan(_ *state.Deciding, x rollout.Spec, _ []move.Request) (*resultsv1.RolloutStart, error) {
+	wave := &resultsv1.RolloutStart_Wave{}
+	for _, n := range x.Nodes {
+		wave.Stores = append(wave.Stores, &resultsv1.RolloutStart_Store{Node: x.Cluster + "/nodes/" + n, Store: "node", Authority: x.Authority})
+	}
+	return &resultsv1.RolloutStart{Rollout: "eager", Kind: x.Kind, Waves: []*resultsv1.RolloutStart_Wave{wave}}, nil
+}
+
+func (eager) Begin(a *state.Apply, x *resultsv1.RolloutStart) error {
 	kinds := map[string]agentv1.MoveKind{"trust": agentv1.MoveKind_MOVE_KIND_TRUST, "leaf": renew, "renew": renew,
 		"shrink": agentv1.MoveKind_MOVE_KIND_SHRINK,
 		"back":   agentv1.MoveKind_MOVE_KIND_GIVE_BACK}
-	for _, n := range x.Members {
+	for _, s := range x.Waves[0].Stores {
 		if _, err := move.RaiseStore(a,
-			move.Request{Node: n, Store: "node", Move: kinds[x.Kind], Authority: x.Authority, Reason: x.Reason,
+			move.Request{Node: s.Node, Store: s.Store, Move: kinds[x.Kind], Authority: s.Authority, Reason: "eager waves",
 				TakeOver: x.Kind == "leaf"}); err != nil {
-			return "", err
+			return err
 		}
 	}
-	return "eager", nil
+	return nil
 }
 func (eager) Set(*state.Apply, string, string, string) error { return nil }
 func (eager) Status(context.Context, state.Querier, string, time.Time) (rotation.Rollout, error) {

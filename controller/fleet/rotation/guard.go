@@ -3,12 +3,11 @@ package rotation
 import (
 	"fmt"
 
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -210,7 +209,7 @@ func (g MoveGuard) MayRaise(a *state.Apply, node, store string) error {
 			return err
 		}
 		if !isManaged {
-			return machine{g.gates, Rollouts{}}.abandon(a, r, noNodesLeft)
+			return machine{g.gates, Rollouts{}}.abandon(a, r.name, noNodesLeft)
 		}
 	}
 	return fault.New(fault.Refused, "rotation-running", "the CA of %s is changing (%s, phase %s)%s", shortName(r.cluster),

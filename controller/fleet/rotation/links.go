@@ -5,12 +5,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 )
 
 // exceptLinks names the exception that accepts internode connections from before the new leaves.
@@ -129,32 +130,26 @@ func (m *Member) setStage(l ring.NodeLinks, phaseBegan uint64) {
 
 // retryLinks withdraws the requests that have failed, so that those members are asked again. An open eviction is withdrawn too,
 // because it lacks a new exception.
-func retryLinks(a *state.Apply, v View) error {
+func (d *decider) retryLinks(v View) {
 	for _, m := range v.Members {
-		if isEvicting := m.Cycling && m.closing.stage == ring.Strangers; !m.closing.hasFailed && !isEvicting {
-			continue
-		}
-		if err := fleet.WithdrawLinkRequest(a, m.Node); err != nil {
-			return err
+		if isEvicting := m.Cycling && m.closing.stage == ring.Strangers; m.closing.hasFailed || isEvicting {
+			d.add(&effect{Kind: &resultsv1.RotationEffect_LinkWithdrawal{LinkWithdrawal: m.Node}})
 		}
 	}
-	return nil
 }
 
 // closeLinks asks the members of a decision to close connections, and records that in the timeline.
-func closeLinks(a *state.Apply, r row, v View, d Decision) error {
-	first, reason := d.Nodes[0], shortName(r.name)
-	if d.Stage == ring.PeerByPeer {
-		if err := requestPeerByPeer(a, v, first.Node, reason); err != nil {
-			return err
-		}
-		return addEvent(a, r, fmt.Sprintf("%s ends its connections from before the swap, one peer after the other", first.Name))
+func (d *decider) closeLinks(v View, next Decision) error {
+	if first := next.Nodes[0]; next.Stage == ring.PeerByPeer {
+		d.requestPeerByPeer(v, first.Node)
+		d.addEvent("%s ends its connections from before the swap, one peer after the other", first.Name)
+		return nil
 	}
 
 	racks := addressesByRack(v.Members)
-	ordersFor := func(m Member) *agentv1.LinkOrders { return v.ordersFor(m, d.Stage, racks) }
-	if d.Stage == ring.Strangers {
-		orders, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).evictionOrders(v)
+	ordersFor := func(m Member) *agentv1.LinkOrders { return v.ordersFor(m, next.Stage, racks) }
+	if next.Stage == ring.Strangers {
+		orders, err := d.loader().evictionOrders(v)
 		if err != nil {
 			return err
 		}
@@ -162,23 +157,33 @@ func closeLinks(a *state.Apply, r row, v View, d Decision) error {
 	}
 
 	var names []string
-	for _, m := range d.Nodes {
-		if err := fleet.OrderLinkStage(a, m.Node, reason, d.Stage, ordersFor(m)); err != nil {
-			return err
-		}
+	for _, m := range next.Nodes {
+		d.orderLinkStage(m.Node, next.Stage, ordersFor(m))
 		names = append(names, m.Name)
 	}
-	return addEvent(a, r, stageTitles[d.Stage]+": "+strings.Join(firstOf(names, 3), ", "))
+	d.addEvent("%s: %s", stageTitles[next.Stage], strings.Join(firstOf(names, 3), ", "))
+	return nil
 }
 
 // requestPeerByPeer asks a node to close all its old connections. Its agent waits for streams unless the request is urgent.
-func requestPeerByPeer(a *state.Apply, v View, node, reason string) error {
+func (d *decider) requestPeerByPeer(v View, node string) {
 	if v.Emergency && v.waives(relaxStreams) {
-		return fleet.OrderLinkStage(a, node, reason, ring.PeerByPeer, &agentv1.LinkOrders{Urgent: true})
+		d.orderLinkStage(node, ring.PeerByPeer, &agentv1.LinkOrders{Urgent: true})
+		return
 	}
+	d.add(&effect{Kind: &resultsv1.RotationEffect_LinkCycle_{LinkCycle: &resultsv1.RotationEffect_LinkCycle{Node: node, Reason: shortName(d.r.name)}}})
+}
 
-	_, err := fleet.RequestLinkCycle(a, node, reason)
-	return err
+// orderLinkStage lets successive nodes share equal orders, because those can list every address of the ring.
+func (d *decider) orderLinkStage(node string, stage ring.LinkStage, orders *agentv1.LinkOrders) {
+	if n := len(d.result.Effects); n > 0 {
+		if x := d.result.Effects[n-1].GetLinkStage(); x != nil && proto.Equal(x.Orders, orders) {
+			x.Nodes = append(x.Nodes, node)
+			return
+		}
+	}
+	d.add(&effect{Kind: &resultsv1.RotationEffect_LinkStage_{
+		LinkStage: &resultsv1.RotationEffect_LinkStage{Nodes: []string{node}, Reason: shortName(d.r.name), Stage: int32(stage), Orders: orders}}})
 }
 
 var stageTitles = map[ring.LinkStage]string{

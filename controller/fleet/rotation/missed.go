@@ -31,13 +31,6 @@ func (r row) effectiveAsides(ctx context.Context, q state.Querier) ([]Aside, err
 	return append(missed, own...), err
 }
 
-// forgetMissed removes a member that has caught up from the earlier rotations.
-func (r row) forgetMissed(a *state.Apply, hostID string) error {
-	_, err := a.Exec(`DELETE FROM rotation_asides WHERE host_id = ? AND `+earlierRotations, hostID, r.cluster, r.name,
-		r.created.UnixMilli())
-	return err
-}
-
 // owedMove returns the next move of a store that missed an earlier rotation: first the current anchors, then a leaf.
 func (s *viewLoader) owedMove(missed []Aside, p move.Proven) (agentv1.MoveKind, error) {
 	const none = agentv1.MoveKind_MOVE_KIND_UNSPECIFIED

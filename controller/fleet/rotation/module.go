@@ -4,14 +4,18 @@ import (
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 )
 
 // Waves moves the stores of a ring, and decides in which order and how many at once. Rollouts implements it.
 type Waves interface {
-	// Begin starts the waves and returns their name.
-	Begin(a *state.Apply, w Wave) (string, error)
+	// Plan decides on the waves, and Begin stores them. raised holds the requests that the same command stores first.
+	Plan(in *state.Deciding, s rollout.Spec, raised []move.Request) (*resultsv1.RolloutStart, error)
+	Begin(a *state.Apply, start *resultsv1.RolloutStart) error
 	// Set applies a verb: pause, resume or abort. It does not change waves that have ended.
 	Set(a *state.Apply, name, verb, reason string) error
 	// Excuse excludes members, by host ID and full node name. It does not change waves that have ended.
@@ -25,43 +29,6 @@ type Waves interface {
 	// Status returns the state of the named waves.
 	Status(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error)
 }
-
-// Wave describes all the moves of one phase.
-type Wave struct {
-	Cluster, Owner string
-	// Kind is one of the wave kinds below.
-	Kind string
-	// Authority signs the new leaves, if the waves install any.
-	Authority string
-	// Members holds the full names of the nodes to move.
-	Members []string
-	// PlanHash is the hash of the rotation's plan.
-	PlanHash []byte
-	Reason   string
-	// Bake is the pause between two waves.
-	Bake time.Duration
-	// Width is how many nodes move at once, or 0 for the default. Gradual also limits it to the number of nodes already proved.
-	Width   int
-	Gradual bool
-	// Undo is true in a rollback. The waves then do not wait for members that are down.
-	Undo bool
-	// PeersOnly leaves out the stores that trust no peer CA.
-	PeersOnly bool
-	// Aside holds the host IDs and full node names of the excluded members.
-	Aside []string
-	// Waived holds the waits that are given up.
-	Waived []string
-}
-
-// The kinds of waves. waveRenew installs a newer leaf of the old CA as a marker (see Port.Marker). waveBack restores
-// the leaves that a take-over replaced.
-const (
-	waveTrust  = "trust"
-	waveLeaf   = "leaf"
-	waveShrink = "shrink"
-	waveRenew  = "renew"
-	waveBack   = "back"
-)
 
 // machine is the state machine of rotations. It holds the command handlers.
 type machine struct {
@@ -86,13 +53,15 @@ func (m machine) module() state.Module {
 		Alterations: []state.Alteration{{Number: 571}, {Number: 572}, {Number: 800}, {Number: 1351},
 			{Number: 9721}, {Number: 9861}, {Number: 10005}, {Number: 10080}},
 		Commands: func(r *state.Registry) {
-			state.Handle(r, m.applyStart)
-			state.Handle(r, m.applyAdvance)
-			state.Handle(r, m.applyControl)
-			state.Handle(r, m.applyRetire)
-			state.Handle(r, m.applySetAside)
-			state.HandleSince(r, state.Release13, m.applyStartEviction)
-			state.HandleSince(r, state.Release13, m.applyStopEviction)
+			state.HandleDecided(r, m.decideStart, m.storeStart)
+			state.HandleDecided(r, m.decideAdvance, m.storeAdvance)
+			state.HandleDecided(r, m.decideControl, m.storeChange)
+			state.HandleDecided(r, m.decideRetire, m.storeChange)
+			state.HandleDecided(r, m.decideSetAside, m.storeChange)
+
+			// Release 1.2.0 lacks these two. Only Evictor proposes them, and removal.Ends gives it no work before Release13.
+			state.HandleDecided(r, m.decideStartEviction, m.storeStart)
+			state.HandleDecided(r, m.decideStopEviction, m.storeChange)
 			r.Audit(&clusterv1.StartEviction{}, EvictionStarted)
 			r.Audit(&clusterv1.StopEviction{}, EvictionStopped)
 		},

@@ -38,7 +38,8 @@ func TestAWishIsToldOnceAndNotWhileAWaveHoldsTheStore(t *testing.T) {
 	} {
 		v := View{Members: []Member{{Name: "n1", Node: "n1", Active: true, Aside: "broken",
 			Stores: []Store{{Name: "node", Behind: true, Leaf: phases.Before, Files: phases.Before, Move: c.move, Signer: c.signer}}}}}
-		wishes, err := r.pendingRequests(t.Context(), nil, wavesThat{hold: c.held}, v)
+		pending, err := withoutHeld(t.Context(), nil, wavesThat{hold: c.held}, r.cluster, r.lateRequests(v))
+		wishes := pending.GetRequests()
 		if err != nil || len(wishes) > 0 != c.tell {
 			t.Errorf("%s: %+v, %v", what, wishes, err)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -79,8 +80,8 @@ func peerPhases(retire string) []string {
 }
 
 // takeSuccessor puts the standby peer CA into the row of a rotation that starts.
-func (r *row) takeSuccessor(a *state.Apply) error {
-	slot, err := newViewLoader(a.Context(), a.Querier(), a.Now, *r).peerSlot(r.after)
+func (r *row) takeSuccessor(in *state.Deciding) error {
+	slot, err := newViewLoader(in.Context(), in.Querier(), in.Now, *r).peerSlot(r.after)
 	if err != nil {
 		return err
 	}
@@ -212,8 +213,8 @@ func (s *viewLoader) peerSignerProblem(sums [][]byte) (string, error) {
 }
 
 // turnPeersBack lets the previous peer CA sign again, or refuses if it cannot.
-func (s *viewLoader) turnPeersBack(a *state.Apply) error {
-	problem, err := s.peerSignerProblem(s.r.sumsBefore)
+func (d *decider) turnPeersBack() error {
+	problem, err := d.loader().peerSignerProblem(d.r.sumsBefore)
 	if err != nil {
 		return err
 	}
@@ -221,22 +222,8 @@ func (s *viewLoader) turnPeersBack(a *state.Apply) error {
 		return fault.New(fault.Refused, "no-way-back", "%s, so it cannot sign again", problem).
 			Do("finish the rotation: `csm rotation explain` shows what it waits for")
 	}
-	return authority.SetStandby(a, s.r.successor, true)
-}
-
-// withdrawPeers makes the nodes drop peer CAs, and retires those that the state has.
-func withdrawPeers(a *state.Apply, r row, sums [][]byte) error {
-	known, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).knownPeers(sums)
-	if err != nil {
-		return err
-	}
-
-	for _, peer := range known {
-		if err := authority.RetirePeer(a, peer.Name); err != nil {
-			return err
-		}
-	}
-	return trust.WithdrawPeers(a, r.cluster, sums)
+	d.add(&effect{Kind: &resultsv1.RotationEffect_Standby{Standby: true}})
+	return nil
 }
 
 // owedPeerMove returns the next move of a store that missed the replacement of its peer CA.
@@ -298,7 +285,7 @@ func FollowPeers(a *state.Apply, cluster string, changed []string) error {
 	if err := withdrawPeers(a, r, outgoing); err != nil {
 		return err
 	}
-	if err := (machine{}).pinAuthority(a, r, ""); err != nil {
+	if err := pinAuthority(a, cluster, ""); err != nil {
 		return err
 	}
 	return enterPhase(a, r, to, "the ring has changed its peer CA after the backup")

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -30,7 +31,7 @@ func (m Member) hasPort(match func(Port) bool) bool {
 
 // endlessTakeoverReasons explains a take-over whose stored waves ask for a marker, which CSM cannot issue.
 func endlessTakeoverReasons(v View) []Reason {
-	asksForMarker := v.Kind == Takeover && v.Phase == phases.Distribute && strings.HasPrefix(resource.Last(v.Rollout.Name), waveRenew)
+	asksForMarker := v.Kind == Takeover && v.Phase == phases.Distribute && strings.HasPrefix(resource.Last(v.Rollout.Name), rollout.Renew)
 	if !asksForMarker {
 		return nil
 	}

@@ -51,7 +51,7 @@ func FollowRetire(a *state.Apply, cluster, successor string, retired [][]byte) e
 	if err := trust.SetClusterAuthority(a, cluster, successor); err != nil {
 		return err
 	}
-	if err := (machine{}).pinAuthority(a, row{cluster: cluster}, ""); err != nil {
+	if err := pinAuthority(a, cluster, ""); err != nil {
 		return err
 	}
 	r, ok, err := runningRotation(ctx, q, cluster)

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -45,7 +46,7 @@ const columns = `SELECT name, cluster, trust_domain, kind, phase, paused, author
 	iif(kind = 'peer', coalesce((SELECT i.name FROM issuers i WHERE i.authority = authority_after AND instr(sums_after, lower(hex(i.sha256)))), ''), '')
 	FROM rotations `
 
-func scanRow(s interface{ Scan(...any) error }) (r row, err error) {
+func scanRow(s state.Scanner) (r row, err error) {
 	var before, after, relaxed string
 	var created, since, upd, ended, bake int64
 	if err := s.Scan(&r.name, &r.cluster, &r.trust, &r.kind, &r.phase, &r.paused, &r.before, &r.after, &before, &after,
@@ -106,19 +107,19 @@ func runningRotation(ctx context.Context, q state.Querier, cluster string) (r ro
 	return r, err == nil, err
 }
 
-func insertRow(a *state.Apply, r row) error {
+func insertRow(a *state.Apply, name string, s *resultsv1.RotationResult_Start) error {
 	now := a.Now.UnixMilli()
-	relaxed, err := json.Marshal(append([]string{}, r.relaxed...))
+	relaxed, err := json.Marshal(append([]string{}, s.Relaxed...))
 	if err != nil {
 		return err
 	}
 	_, err = a.Exec(`INSERT INTO rotations (name, cluster, trust_domain, kind, phase, paused, authority_before, authority_after, sums_before, sums_after, plan_hash, rollout, canary, rounds, generation, bake_ms, emergency, relaxed,
 		reason, actor, created_ms, phase_ms, updated_ms, ended_ms, revision) VALUES (?,?,?,?,?,0,?,?,?,?,?,'','',0,?,?,?,?,?,?,?,?,?,0,?)`,
-		r.name, r.cluster, r.trust, string(r.kind), string(r.phase), r.before, r.after, sumsText(r.sumsBefore),
-		sumsText(r.sumsAfter), r.planHash, a.Index, r.bake.Milliseconds(), r.emergency, string(relaxed),
-		r.reason, a.Envelope.GetActor(), now, now, now, a.Index)
-	a.Touch(state.Created, r.name)
-	a.Touch(state.Updated, r.cluster)
+		name, s.Cluster, s.TrustDomain, s.Kind, s.Phase, s.AuthorityBefore, s.AuthorityAfter, sumsText(s.SumsBefore),
+		sumsText(s.SumsAfter), s.PlanHash, a.Index, s.BakeMs, s.Emergency, string(relaxed),
+		s.Reason, a.Envelope.GetActor(), now, now, now, a.Index)
+	a.Touch(state.Created, name)
+	a.Touch(state.Updated, s.Cluster)
 	return err
 }
 
@@ -167,6 +168,11 @@ func (r row) withdrawnAnchors(phase phases.Phase) [][]byte {
 	}
 	return nil
 }
+
+// noRollout is stored as the rollout name of a phase that had no member to move.
+const noRollout = "none"
+
+func (r row) hasWaves() bool { return r.rollout != "" && r.rollout != noRollout }
 
 // isIdle reports whether the phase removes anchors but has none to remove.
 func (r row) isIdle() bool {

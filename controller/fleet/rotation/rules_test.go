@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -408,7 +409,7 @@ func TestARotationWaitsOnlyForRecentClientsThatHaveNotReconnected(t *testing.T) 
 }
 
 func TestATakeoverWhoseStoredWavesAskForAMarkerNamesItsWayOut(t *testing.T) {
-	v := View{Kind: Takeover, Phase: phases.Distribute, Rollout: Rollout{Name: "rollouts/" + waveRenew + "-1"}}
+	v := View{Kind: Takeover, Phase: phases.Distribute, Rollout: Rollout{Name: "rollouts/" + rollout.Renew + "-1"}}
 	if got := endlessTakeoverReasons(v); len(got) != 1 || got[0].Obstacle != "marker-impossible" {
 		t.Errorf("got %+v, want marker-impossible", got)
 	}

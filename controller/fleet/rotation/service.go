@@ -359,20 +359,7 @@ func (r *Rotations) Emergency(ctx context.Context, cluster string) (bool, error)
 }
 
 func queryRows(ctx context.Context, q state.Querier, where string, args ...any) ([]row, error) {
-	rows, err := q.QueryContext(ctx, columns+where, args...)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	var out []row
-	for rows.Next() {
-		x, err := scanRow(rows)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, x)
-	}
-	return out, rows.Err()
+	return state.Collect(ctx, q, scanRow, columns+where, args...)
 }
 
 func toRotation(x row) Rotation {
@@ -475,21 +462,10 @@ func describeNext(v View, d Decision, cluster string) string {
 }
 
 func readTimeline(ctx context.Context, q state.Querier, name string) ([]TimelineEntry, error) {
-	rows, err := q.QueryContext(ctx,
-		`SELECT time_ms, phase, message, actor FROM rotation_events WHERE rotation = ? ORDER BY idx, part`, name)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	var out []TimelineEntry
-	for rows.Next() {
-		var e TimelineEntry
+	return state.Collect(ctx, q, func(row state.Scanner) (e TimelineEntry, err error) {
 		var ms int64
-		if err := rows.Scan(&ms, &e.Phase, &e.Message, &e.Actor); err != nil {
-			return nil, err
-		}
+		err = row.Scan(&ms, &e.Phase, &e.Message, &e.Actor)
 		e.Time, e.Message = state.Time(ms), wording.History(e.Message)
-		out = append(out, e)
-	}
-	return out, rows.Err()
+		return e, err
+	}, `SELECT time_ms, phase, message, actor FROM rotation_events WHERE rotation = ? ORDER BY idx, part`, name)
 }

@@ -27,7 +27,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// viewLoader reads a View. Apply and readers share it, so that an explanation matches what Apply would do.
+// viewLoader reads a View. Decisions, guards and readers share it, so that an explanation matches what happens.
 type viewLoader struct {
 	ctx context.Context
 	q   state.Querier
@@ -39,6 +39,8 @@ type viewLoader struct {
 	standings []move.Standing
 	picture   ring.Picture
 	stored    map[string][]Store
+	// unstoredAsides holds the members that the present command sets aside.
+	unstoredAsides []Aside
 }
 
 func newViewLoader(ctx context.Context, q state.Querier, now time.Time, r row) *viewLoader {
@@ -156,6 +158,7 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	asides = append(asides, s.unstoredAsides...)
 	stores, err := s.loadStores()
 	if err != nil {
 		return nil, nil, err

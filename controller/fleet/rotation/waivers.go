@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // waivers are the exceptions that end a wait of the waves. An ordinary rotation accepts them too, because no emergency starts until it has ended.
@@ -23,14 +22,4 @@ func (v View) waiversInEffect() []string {
 		all = append(all, rollout.WaiveRevoked)
 	}
 	return all
-}
-
-// waiveInWaves passes new exceptions on to waves that have begun.
-func (m machine) waiveInWaves(a *state.Apply, r row, v View, exceptions []string) error {
-	if !slices.ContainsFunc(exceptions, isWaiver) || !r.hasWaves() {
-		return nil
-	}
-
-	v.Waived = slices.Concat(v.Waived, exceptions)
-	return m.waves.Waive(a, r.rollout, v.waiversInEffect())
 }

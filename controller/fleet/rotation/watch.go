@@ -17,7 +17,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Watch advances each rotation that has something to do. The leader calls it regularly, and Apply repeats the decision.
+// Watch advances each rotation that has something to do. The leader calls it regularly, and decides again when it appends a command.
 func (r *Rotations) Watch(ctx context.Context) error {
 	var rows []row
 	commands, err := state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (_ []dueCommand, err error) {
@@ -60,11 +60,11 @@ func (r *Rotations) lateMemberCommands(ctx context.Context, q state.Querier) (ou
 		if err != nil {
 			return nil, err
 		}
-		pendingRequests, err := x.pendingRequests(ctx, q, r.waves, v)
+		pending, err := withoutHeld(ctx, q, r.waves, x.cluster, x.lateRequests(v))
 		if err != nil {
 			return nil, err
 		}
-		if len(pendingRequests)+len(x.caughtUp(v)) > 0 {
+		if len(pending.Requests)+len(x.caughtUp(v)) > 0 {
 			out = append(out, dueCommand{x.name, &clusterv1.AdvanceRotation{Name: x.name}})
 		}
 	}
@@ -141,12 +141,12 @@ func (r *Rotations) dueDuringWaves(ctx context.Context, q state.Querier, name st
 // commandsFor returns what the leader proposes for a view: at most one command.
 func (r *Rotations) commandsFor(ctx context.Context, q state.Querier, x row, v View) ([]dueCommand, error) {
 	d := r.gates.Decide(v)
-	pendingRequests, err := x.pendingRequests(ctx, q, r.waves, v)
+	pending, err := withoutHeld(ctx, q, r.waves, x.cluster, x.lateRequests(v))
 	if err != nil {
 		return nil, err
 	}
 	if d.Action == Begin || d.Action == Enter || d.Action == Cycle || slices.ContainsFunc(v.Members, Member.hasReturned) ||
-		len(pendingRequests) > 0 {
+		len(pending.Requests) > 0 {
 		return []dueCommand{{x.name, &clusterv1.AdvanceRotation{Name: x.name}}}, nil
 	}
 	if !slices.ContainsFunc(d.Reasons, Reason.OfRing) {

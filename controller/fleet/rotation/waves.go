@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -16,23 +17,14 @@ type Rollouts struct{}
 
 var _ Waves = Rollouts{}
 
-// Begin starts a rollout that belongs to the rotation.
-func (Rollouts) Begin(a *state.Apply, w Wave) (string, error) {
-	s := rollout.DefaultSpec(w.Cluster, w.Kind)
-	s.Owner, s.Authority, s.Bake, s.Undo, s.Aside, s.Gradual = w.Owner, w.Authority, w.Bake, w.Undo, w.Aside, w.Gradual
-	s.PeersOnly, s.Waived = w.PeersOnly, w.Waived
-	if w.Width > 0 {
-		s.Width = w.Width
-	}
-	for _, n := range w.Members {
-		s.Nodes = append(s.Nodes, shortName(n))
-	}
+// Plan decides on a rollout that belongs to the rotation.
+func (Rollouts) Plan(in *state.Deciding, s rollout.Spec, raised []move.Request) (*resultsv1.RolloutStart, error) {
+	return rollout.DecideStart(in, s, raised)
+}
 
-	start, err := state.DecideInApply(a, func(in *state.Deciding) (*resultsv1.RolloutStart, error) { return rollout.DecideStart(in, s) })
-	if err != nil {
-		return "", err
-	}
-	return start.Rollout, rollout.Begin(a, start)
+// Begin stores that rollout.
+func (Rollouts) Begin(a *state.Apply, start *resultsv1.RolloutStart) error {
+	return rollout.Begin(a, start)
 }
 
 // Set pauses, resumes or aborts a rollout. It does nothing if the rollout has ended or is aborting.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 )
 
 // paceNote returns the plan's note on how many nodes get a leaf at once.
@@ -20,20 +20,12 @@ func (s *viewLoader) paceNote() string {
 
 // setWidth sets the width of the waves. Nodes of a rack move together if that affects at most one replica of each range,
 // and the waves start with one node. A rollback stays at one node, because other replicas may be down.
-func (w *Wave) setWidth(a *state.Apply, nodes []move.Standing) error {
-	if w.Width > 0 || w.Undo {
-		return nil
+func (s *viewLoader) setWidth(w *rollout.Spec, v View) {
+	if width := v.waveWidth(w.Kind); width > 0 {
+		w.Width = width
+	} else if w.Kind == rollout.Trust {
+		w.Width = ring.WidthOf(len(s.standings))
+	} else if !w.Undo {
+		w.Width, w.Gradual = s.rackWidth(), true
 	}
-	if w.Width = ring.WidthOf(len(nodes)); w.Kind == waveTrust {
-		return nil
-	}
-	p, err := ring.PictureOf(a.Context(), a.Querier(), w.Cluster, a.Now)
-	if err != nil {
-		return err
-	}
-	if p.WhyOneByOne(move.Placed(nodes)) != "" {
-		w.Width = 1
-	}
-	w.Gradual = true
-	return nil
 }

@@ -43,9 +43,9 @@ var places = []place{
 	{dir: "controller/fleet/ring"},
 
 	// Rotations and rollouts.
-	{dir: "controller/fleet/rotation", leftOut: `apply aside back closing cross csharp emergency expired gateways impact loaders missed module notes
-		obstacles outside partialtls peer plan reloadtrust remedies restore rotation row service shown signers stages view waits waivers watch
-		waves width`},
+	{dir: "controller/fleet/rotation", leftOut: `advance apply aside back closing commands cross csharp emergency expired gateways impact loaders
+		missed module notes obstacles outside partialtls peer plan reloadtrust remedies restore result rotation row service shown signers stages
+		view waits waivers watch waves width`},
 	{dir: "controller/fleet/rollout", leftOut: `apply calendar facts history idle impact module obstacles outage pace plan read remedy restore
 		rollout rows shown signers start step verbs waits waivers watch width`},
 

@@ -4,7 +4,8 @@ const (
 	gateFile    = "controller/fleet/rotation/gate.go"
 	viewFile    = "controller/fleet/rotation/view.go"
 	seenFile    = "controller/fleet/rotation/seen.go"
-	applyFile   = "controller/fleet/rotation/apply.go"
+	commandFile = "controller/fleet/rotation/commands.go"
+	advanceFile = "controller/fleet/rotation/advance.go"
 	rowFile     = "controller/fleet/rotation/row.go"
 	planFile    = "controller/fleet/rotation/plan.go"
 	asideFile   = "controller/fleet/rotation/aside.go"
@@ -73,32 +74,30 @@ var rotationEdits = []edit{
 	{seenFile, `case back[who]:`, `case back[who], true:`},
 	{seenFile, `if len(x.Nodes) == 0 {`, `if true {`},
 
-	{applyFile, `if err == nil && len(p.Blockers) > 0 {`, `if false {`},
-	{applyFile, `if !bytes.Equal(p.computeHash(), c.PlanHash) {`, `if false && !bytes.Equal(p.computeHash(), c.PlanHash) {`},
-	{applyFile, `case r.phase != phases.Reissued:`, `case false:`},
-	{applyFile, `p.Hash != hex.EncodeToString(c.PlanHash) {`, `false && p.Hash != hex.EncodeToString(c.PlanHash) {`},
-	{applyFile, `m.gates.Ask(StepRetire, named, ""); len(reasons) > 0 {`, `m.gates.Ask(StepRetire, named, ""); false && len(reasons) > 0 {`},
-	{applyFile, `case r.phase == phases.Retire:`, `case false:`},
-	{applyFile, `case r.phase.Undo():`, `case false:`},
-	{applyFile, `m.gates.rollbackReasons(named); len(reasons) > 0 {`, `m.gates.rollbackReasons(named); false && len(reasons) > 0 {`},
+	{commandFile, `if err == nil && len(p.Blockers) > 0 {`, `if false {`},
+	{commandFile, `if !bytes.Equal(p.computeHash(), c.PlanHash) {`, `if false && !bytes.Equal(p.computeHash(), c.PlanHash) {`},
+	{commandFile, `case d.r.phase != phases.Reissued:`, `case false:`},
+	{commandFile, `p.Hash != hex.EncodeToString(c.PlanHash) {`, `false && p.Hash != hex.EncodeToString(c.PlanHash) {`},
+	{commandFile, `m.gates.Ask(StepRetire, named, ""); len(reasons) > 0 {`, `m.gates.Ask(StepRetire, named, ""); false && len(reasons) > 0 {`},
+	{commandFile, `case r.phase == phases.Retire:`, `case false:`},
+	{commandFile, `case r.phase.Undo():`, `case false:`},
+	{commandFile, `d.gates.rollbackReasons(named); len(reasons) > 0 {`, `d.gates.rollbackReasons(named); false && len(reasons) > 0 {`},
 	{turnFile, `if who != "" && m.Node != who || s.Gone == "" || s.Stays || s.Leaf == phases.Before {`, `if true {`},
 	{turnFile, `case s.LacksBefore != "":`, `case false:`},
 	{turnFile, `case s.Leaf == phases.Unknown && !s.Moving && m.Up && m.Node != who:`, `case false:`},
-	{applyFile, `return enterPhase(a, r, phases.Undoing, "turned round: "+reason)`, `return enterPhase(a, r, phases.Withdrawing, "turned round: "+reason)`},
-	{applyFile, `case reason == "":`, `case false:`},
-	{applyFile, `case c.Reason == "":`, `case false:`},
+	{commandFile, `d.enterPhase(phases.Undoing, "turned round: "+reason)`, `d.enterPhase(phases.Withdrawing, "turned round: "+reason)`},
+	{commandFile, `case reason == "":`, `case false:`},
+	{commandFile, `case c.Reason == "":`, `case false:`},
 	{rowFile, `return r.sumsAfter`, `return r.sumsBefore`},
 	{rowFile, `return r.sumsBefore`, `return r.sumsAfter`},
 	{rowFile, `phase == phases.Withdrawing && len(r.sumsBefore) > 0`, `phase == phases.Withdrawing`},
 	{planFile, `if draft.kind != Rekey && draft.kind != Takeover {`, `if draft.kind != Rekey {`},
 	{planFile, `if draft.kind != Rekey && draft.kind != Takeover {`, `if draft.kind != Takeover {`},
-	{applyFile, `w.Kind, w.Authority, w.Undo = waveLeaf, r.before, true`, `w.Kind, w.Authority, w.Undo = waveLeaf, r.before, false`},
-	{applyFile, `trust.SetClusterAuthority(a, r.cluster, r.after)`, `trust.SetClusterAuthority(a, r.cluster, r.before)`},
+	{advanceFile, `w.Kind, w.Authority, w.Undo = rollout.Leaf, r.before, true`, `w.Kind, w.Authority, w.Undo = rollout.Leaf, r.before, false`},
+	{advanceFile, `ClusterAuthority: d.r.after`, `ClusterAuthority: d.r.before`},
 
-	{applyFile, `if len(c.Exceptions) > 0 && c.Verb == "pause" {`, `if false {`},
-	{applyFile, `if first != "" {
-		w.Members`, `if false {
-		w.Members`},
+	{commandFile, `if len(c.Exceptions) > 0 && c.Verb == "pause" {`, `if false {`},
+	{advanceFile, `nodes, d.r.canary = []string{first}, first`, `d.r.canary = first`},
 
 	{asideFile, `case x.Up && !x.isRevoked:`, `case false:`},
 	{asideFile, `case x.Incarnation != c.Incarnation:`, `case false:`},

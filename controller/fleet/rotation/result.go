@@ -1,0 +1,69 @@
+package rotation
+
+import (
+	"fmt"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// The log carries these messages in place of the rules.
+type (
+	result   = resultsv1.RotationResult
+	effect   = resultsv1.RotationEffect
+	requests = resultsv1.RotationEffect_Requests
+)
+
+// A decider collects the effects of one command. Its reads do not see those effects.
+type decider struct {
+	machine
+	in     *state.Deciding
+	r      row
+	result *result
+}
+
+func (m machine) newDecider(in *state.Deciding, r row) *decider {
+	return &decider{machine: m, in: in, r: r, result: &result{Rotation: r.name}}
+}
+
+// deciderOfRunning refuses a rotation that has ended.
+func (m machine) deciderOfRunning(in *state.Deciding, name string) (*decider, error) {
+	r, err := getRow(in.Context(), in.Querier(), name)
+	if err == nil && r.phase.Ended() {
+		err = fault.New(fault.Conflict, "rotation-ended", "the rotation %s has ended: %s", shortName(r.name), r.phase).Do("see `csm rotation list`")
+	}
+	return m.newDecider(in, r), err
+}
+
+func (d *decider) loader() *viewLoader {
+	return newViewLoader(d.in.Context(), d.in.Querier(), d.in.Now, d.r)
+}
+
+func (d *decider) add(e *effect) { d.result.Effects = append(d.result.Effects, e) }
+
+func (d *decider) addEvent(format string, args ...any) {
+	d.add(&effect{Kind: &resultsv1.RotationEffect_Event{Event: fmt.Sprintf(format, args...)}})
+}
+
+func (d *decider) enterPhase(to phases.Phase, event string) {
+	d.add(&effect{Kind: &resultsv1.RotationEffect_Entry_{Entry: &resultsv1.RotationEffect_Entry{Phase: string(to), Event: event}}})
+}
+
+// saveRow stores the changes to d.r.
+func (d *decider) saveRow() {
+	d.add(&effect{Kind: &resultsv1.RotationEffect_Progress_{Progress: &resultsv1.RotationEffect_Progress{Paused: d.r.paused, Rollout: d.r.rollout,
+		Canary: d.r.canary, Rounds: int64(d.r.rounds), BakeMs: d.r.bake.Milliseconds(), Reason: d.r.reason}}})
+}
+
+func (d *decider) pinAuthority(name string) {
+	d.add(&effect{Kind: &resultsv1.RotationEffect_StoreAuthority{StoreAuthority: name}})
+}
+
+// controlWaves pauses, resumes or aborts the waves of the phase, if there are any.
+func (d *decider) controlWaves(verb, reason string) {
+	if d.r.hasWaves() {
+		d.add(&effect{Kind: &resultsv1.RotationEffect_WavesVerb{WavesVerb: &resultsv1.RotationEffect_Verb{Verb: verb, Reason: reason}}})
+	}
+}
