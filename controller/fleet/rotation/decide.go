@@ -38,7 +38,7 @@ const (
 	rolloutDone    = "done"
 )
 
-// Decide returns the next action. It is pure, so every controller decides the same.
+// Decide returns the next action. It is pure.
 func (g Gates) Decide(v View) Decision {
 	if v.Phase.Ended() {
 		return Decision{Action: Rest}

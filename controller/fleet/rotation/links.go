@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -172,18 +170,6 @@ func (d *decider) requestPeerByPeer(v View, node string) {
 		return
 	}
 	d.add(&effect{Kind: &resultsv1.RotationEffect_LinkCycle_{LinkCycle: &resultsv1.RotationEffect_LinkCycle{Node: node, Reason: shortName(d.r.name)}}})
-}
-
-// orderLinkStage lets successive nodes share equal orders, because those can list every address of the ring.
-func (d *decider) orderLinkStage(node string, stage ring.LinkStage, orders *agentv1.LinkOrders) {
-	if n := len(d.result.Effects); n > 0 {
-		if x := d.result.Effects[n-1].GetLinkStage(); x != nil && proto.Equal(x.Orders, orders) {
-			x.Nodes = append(x.Nodes, node)
-			return
-		}
-	}
-	d.add(&effect{Kind: &resultsv1.RotationEffect_LinkStage_{
-		LinkStage: &resultsv1.RotationEffect_LinkStage{Nodes: []string{node}, Reason: shortName(d.r.name), Stage: int32(stage), Orders: orders}}})
 }
 
 var stageTitles = map[ring.LinkStage]string{

@@ -1,13 +1,14 @@
 package rotation_test
 
 import (
+	"encoding/hex"
 	"flag"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -42,7 +43,7 @@ func TestRecord(t *testing.T) {
 		w.log.Record(t, "testdata/released-roots.log.gz", storedRuns)
 		w.recordTakeovers()
 		w.recordAsides()
-		w.recordWalk(1, 350)
+		w.recordWalk(1, 230)
 	})
 	t.Run("clients", func(t *testing.T) {
 		w := serverWorld(t)
@@ -51,6 +52,8 @@ func TestRecord(t *testing.T) {
 		w.log.Record(t, "testdata/released-clients.log.gz", storedRuns)
 		w.recordClients()
 		w.recordLinks()
+		w.recordRenewals()
+		w.recordMarkers()
 		w.recordExpiry()
 	})
 	t.Run("peers", func(t *testing.T) {
@@ -92,22 +95,25 @@ func (w *world) recordAsides() {
 	w.returns(last)
 	w.until(name, phases.Done)
 
+	// The waves have asked the first member, and not yet the last one.
 	name = w.start(young).Name
 	w.until(name, phases.Reissue)
 	w.tick()
-	w.stop(w.nodes[0])
-	w.setAside(name, w.nodes[0])
+	w.stop(last)
+	w.setAside(name, last)
 	w.until(name, phases.Done)
-	w.returns(w.nodes[0])
+	w.returns(last)
 	w.ends(name, phases.Done, young, old)
 
-	// One command asks a store for the trust that it has lost, and puts it into a wave.
+	// The first command asks a store for the trust that it has lost, and puts it into a wave. The second leaves a store to its wave.
 	name = w.start(old).Name
 	w.until(name, phases.Reissue)
-	delete(last.trusted, old)
-	last.files()
-	w.must(last.report())
-	w.tick()
+	for _, m := range []*member{last, w.nodes[1]} {
+		delete(m.trusted, old)
+		m.files()
+		w.must(m.report())
+		w.must(w.raw(&clusterv1.AdvanceRotation{Name: name}))
+	}
 	w.control(name, "rollback")
 	w.until(name, phases.RolledBack)
 
@@ -177,11 +183,7 @@ func (w *world) recordLinks() {
 		w.reportLinks(&agentv1.LinkFacts{Old: 4, Drains: true, FollowsOrders: i == 0}, w.nodes...)
 		w.keep = [][]string{nil, {"streams"}}[i]
 		name, result := w.start(to).Name, "not-back"
-		plan, err := w.rotations.PlanRetire(ctx, name)
-		w.must(err)
-		for _, client := range plan.Clients {
-			w.control(name, "resume", client.Name)
-		}
+		w.exceptClients(name)
 
 		for round := 0; round < 60 && !w.get(name).Phase.Ended(); round++ {
 			w.work()
@@ -197,6 +199,51 @@ func (w *world) recordLinks() {
 		phaseIs(w.t, w.get(name), phases.Done)
 	}
 	w.emergency, w.keep = false, nil
+}
+
+func (w *world) exceptClients(name string) {
+	plan, err := w.rotations.PlanRetire(ctx, name)
+	w.must(err)
+	for _, client := range plan.Clients {
+		w.control(name, "resume", client.Name)
+	}
+}
+
+// recordRenewals applies each verb to an operator's rollout after its first move.
+func (w *world) recordRenewals() {
+	rollouts := rollout.New(w.log.Store, w.log, w.log.Clock)
+	for _, verbs := range [][]string{{"pause", "resume", "rollback"}, {"abort"}} {
+		spec := rollout.DefaultSpec(cluster, rollout.Renew)
+		spec.Bake = 0
+		plan, err := rollouts.Plan(ctx, spec)
+		w.must(err)
+		hash, err := hex.DecodeString(plan.Hash)
+		w.must(err)
+		name, err := rollouts.Start(ctx, spec, hash, "recorded", ann)
+		w.must(err)
+
+		w.tick()
+		w.must(w.nodes[slices.IndexFunc(w.nodes, (*member).pending)].move())
+		for _, verb := range verbs {
+			w.must(rollouts.Set(ctx, name, verb, "recorded", ann))
+		}
+		w.run(4)
+	}
+}
+
+// recordMarkers proves trust on ports that ask for no certificate. A node joins again while the waves hold its store.
+func (w *world) recordMarkers() {
+	for _, m := range w.nodes {
+		m.instance.Internode = &agentv1.TLSSection{Enabled: true, Mode: "all", ClientAuth: "false"}
+		w.must(m.report())
+	}
+	name := w.start(old).Name
+	w.until(name, phases.Reissue)
+	w.tick()
+	w.nodes[3].rejoin()
+	w.control(name, "rollback")
+	w.exceptClients(name)
+	w.until(name, phases.RolledBack)
 }
 
 // recordExpiry lets the old root expire while the waves distribute trust.
@@ -218,36 +265,6 @@ func (w *world) recordExpiry() {
 	w.tick()
 	w.control(name, "rollback")
 	phaseIs(w.t, w.get(name), phases.Reissue)
-}
-
-// newPeerWorld is a ring of three whose only stores use a peer CA.
-func newPeerWorld(t *testing.T) *world {
-	w := serverWorld(t)
-	w.rotations.Peers, w.store = w.authorities, "peers"
-	ca, err := w.authorities.Get(ctx, old)
-	w.must(err)
-	root := ca.AnchorOf(ca.Signing("eu", w.log.Clock.Now())).Name
-	_, name := authority.PeersOf(nil, root, cluster)
-	w.must(w.authorities.CreatePeer(ctx, name, root, cluster, "eu"))
-
-	w.grow(3)
-	return w
-}
-
-// loadPeerCAs makes a peer store trust the peer CAs of its claim.
-func (m *member) loadPeerCAs() {
-	if !peers.IsStore(m.store.Store) {
-		return
-	}
-	ca, err := m.w.authorities.Get(ctx, old)
-	m.w.must(err)
-
-	for _, i := range ca.Issuers {
-		if i.Kind == authority.Peer && (i.State == authority.Active || m.trusted[i.Name]) {
-			m.trusted[i.Name] = true
-			m.store.Anchors = append(m.store.Anchors, peers.Sum(&i))
-		}
-	}
 }
 
 func (w *world) recordPeers() {

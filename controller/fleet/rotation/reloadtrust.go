@@ -40,7 +40,7 @@ func endlessTakeoverReasons(v View) []Reason {
 		Remedy:  "run `csm rotation rollback --reason ...`, and start the take-over again"}}
 }
 
-// refuseEndlessTakeover refuses a take-over that planSigners blocks, because Apply does not check that.
+// refuseEndlessTakeover refuses a take-over that planSigners blocks, because decideStart does not check that.
 func (r *Rotations) refuseEndlessTakeover(ctx context.Context, w Wanted) error {
 	p, err := r.Plan(ctx, w)
 	if i := slices.IndexFunc(p.Blockers, func(x Reason) bool { return x.Code == cqlStoreShared }); i >= 0 {

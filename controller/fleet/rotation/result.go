@@ -3,8 +3,12 @@ package rotation
 import (
 	"fmt"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -66,4 +70,16 @@ func (d *decider) controlWaves(verb, reason string) {
 	if d.r.hasWaves() {
 		d.add(&effect{Kind: &resultsv1.RotationEffect_WavesVerb{WavesVerb: &resultsv1.RotationEffect_Verb{Verb: verb, Reason: reason}}})
 	}
+}
+
+// orderLinkStage lets successive nodes share equal orders, because those can list every address of the ring.
+func (d *decider) orderLinkStage(node string, stage ring.LinkStage, orders *agentv1.LinkOrders) {
+	if n := len(d.result.Effects); n > 0 {
+		if x := d.result.Effects[n-1].GetLinkStage(); x != nil && proto.Equal(x.Orders, orders) {
+			x.Nodes = append(x.Nodes, node)
+			return
+		}
+	}
+	d.add(&effect{Kind: &resultsv1.RotationEffect_LinkStage_{
+		LinkStage: &resultsv1.RotationEffect_LinkStage{Nodes: []string{node}, Reason: shortName(d.r.name), Stage: int32(stage), Orders: orders}}})
 }

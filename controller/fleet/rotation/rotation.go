@@ -1,8 +1,8 @@
 // Package rotation replaces the CA of a running ring: distribute, prove, reissue, prove, retire. A rollback is possible
 // until the retire.
 //
-// It keeps one invariant: any two live members of a ring trust each other in both directions. Apply checks the gates at
-// each transition, and at each claim for a leaf or for less trust. A gate without enough information stays closed.
+// It keeps one invariant: any two live members of a ring trust each other in both directions. The leader checks the gates at
+// each transition, and Apply at each claim for a leaf or for less trust. A gate without enough information stays closed.
 // Package rollout runs the waves and the agents write the files. This package decides when.
 package rotation
 
@@ -34,7 +34,7 @@ const (
 // member that CSM does not know.
 type Reason = rollout.Reason
 
-// View is the input of all decisions. Apply and readers build it the same way.
+// View is the input of all decisions. The leader, the guard and readers build it the same way.
 type View struct {
 	Phase  phases.Phase
 	Kind   Kind
