@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -25,6 +26,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -67,7 +69,8 @@ type world struct {
 	emergency   bool            // rotations are emergencies, but for what keep names
 	keep        []string
 	keyspaces   *agentv1.Keyspaces
-	racks       int // 0: each node stands in one of its own
+	racks       int    // 0: each node stands in one of its own
+	store       string // the name of each node's only store
 }
 
 // member is a node with its agent and what its Cassandra has loaded.
@@ -107,18 +110,26 @@ func (eager) Holds(context.Context, state.Querier, string, string, string) (bool
 	return false, nil
 }
 
-func (eager) Begin(a *state.Apply, x rotation.Wave) (string, error) {
+func (eager) Plan(_ *state.Deciding, x rollout.Spec, _ []move.Request) (*resultsv1.RolloutStart, error) {
+	wave := &resultsv1.RolloutStart_Wave{}
+	for _, n := range x.Nodes {
+		wave.Stores = append(wave.Stores, &resultsv1.RolloutStart_Store{Node: x.Cluster + "/nodes/" + n, Store: "node", Authority: x.Authority})
+	}
+	return &resultsv1.RolloutStart{Rollout: "eager", Kind: x.Kind, Waves: []*resultsv1.RolloutStart_Wave{wave}}, nil
+}
+
+func (eager) Begin(a *state.Apply, x *resultsv1.RolloutStart) error {
 	kinds := map[string]agentv1.MoveKind{"trust": agentv1.MoveKind_MOVE_KIND_TRUST, "leaf": renew, "renew": renew,
 		"shrink": agentv1.MoveKind_MOVE_KIND_SHRINK,
 		"back":   agentv1.MoveKind_MOVE_KIND_GIVE_BACK}
-	for _, n := range x.Members {
+	for _, s := range x.Waves[0].Stores {
 		if _, err := move.RaiseStore(a,
-			move.Request{Node: n, Store: "node", Move: kinds[x.Kind], Authority: x.Authority, Reason: x.Reason,
+			move.Request{Node: s.Node, Store: s.Store, Move: kinds[x.Kind], Authority: s.Authority, Reason: "eager waves",
 				TakeOver: x.Kind == "leaf"}); err != nil {
-			return "", err
+			return err
 		}
 	}
-	return "eager", nil
+	return nil
 }
 func (eager) Set(*state.Apply, string, string, string) error { return nil }
 func (eager) Status(context.Context, state.Querier, string, time.Time) (rotation.Rollout, error) {
@@ -144,7 +155,7 @@ func newWorldOf(t testing.TB, size int, without string, waves rotation.Waves, of
 func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.Log, without string, waves rotation.Waves,
 	ofYoung algorithm.Key) *world {
 	t.Helper()
-	w := &world{t: t, down: map[string]bool{}}
+	w := &world{t: t, down: map[string]bool{}, store: "node"}
 	gates := []move.Gates{rotation.GuardWithout(without)}
 	if waves == (rotation.Rollouts{}) {
 		gates = append(gates, rollout.Gate{})
@@ -219,7 +230,7 @@ func (w *world) join(node string, number int, changes ...func(*member)) *member 
 	m.instance = &agentv1.InstanceFacts{ClusterName: "ring", Datacenter: "dc1", Rack: w.rack(node, number),
 		CassandraVersion: "5.0.8", Internode: required, Client: required, ListenAddress: address,
 		HostId: h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]}
-	m.store = &agentv1.StoreFacts{Store: "node", State: agentv1.InstallState_INSTALL_STATE_ABSENT,
+	m.store = &agentv1.StoreFacts{Store: w.store, State: agentv1.InstallState_INSTALL_STATE_ABSENT,
 		Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_INTERNODE, Address: address, Port: 7000}}}
 	if w.cql {
 		m.store.Ports = append(m.store.Ports, &agentv1.Port{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: address, Port: 9042})
@@ -309,7 +320,7 @@ func (m *member) claim(kind agentv1.MoveKind) (string, error) {
 	m.w.serial++
 	t := m.target().Stores[0]
 	c, _, err := m.w.fleet.Claim(ctx, m.uid,
-		&agentv1.ClaimMoveRequest{Node: m.name, Incarnation: m.incarnation, Store: "node", Generation: t.Generation,
+		&agentv1.ClaimMoveRequest{Node: m.name, Incarnation: m.incarnation, Store: m.w.store, Generation: t.Generation,
 			Kind: kind, PlanHash: t.PlanHash,
 			KeystoreSha256: m.store.KeystoreSha256, TruststoreSha256: m.store.TruststoreSha256, RequestId: fmt.Sprint("r", m.w.serial)})
 	return c, err
@@ -337,7 +348,7 @@ func (m *member) tryIssue(claim string) error {
 	got, err := m.w.issuance.Issue(ctx,
 		issuance.Request{RequestID: rand.Text(), Actor: "agent", Tenant: "default", Authority: o.Authority, Region: "eu",
 			Template: "node", CSR: csr, Names: names,
-			Node: m.name, Incarnation: m.incarnation, Store: "node", Claim: claim})
+			Node: m.name, Incarnation: m.incarnation, Store: m.w.store, Claim: claim, PeersOf: peers.SignerOf(m.name, m.w.store)})
 	if err != nil {
 		return err
 	}
@@ -381,6 +392,7 @@ func (m *member) files() {
 	if m.trusted[theirs] {
 		m.store.Anchors = append(m.store.Anchors, theirAnchor[:])
 	}
+	m.loadPeerCAs()
 	sum := sha256.Sum256([]byte(fmt.Sprint(m.trusted)))
 	m.store.TruststoreSha256 = sum[:]
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -30,7 +31,7 @@ func (m Member) hasPort(match func(Port) bool) bool {
 
 // endlessTakeoverReasons explains a take-over whose stored waves ask for a marker, which CSM cannot issue.
 func endlessTakeoverReasons(v View) []Reason {
-	asksForMarker := v.Kind == Takeover && v.Phase == phases.Distribute && strings.HasPrefix(resource.Last(v.Rollout.Name), waveRenew)
+	asksForMarker := v.Kind == Takeover && v.Phase == phases.Distribute && strings.HasPrefix(resource.Last(v.Rollout.Name), rollout.Renew)
 	if !asksForMarker {
 		return nil
 	}
@@ -39,7 +40,7 @@ func endlessTakeoverReasons(v View) []Reason {
 		Remedy:  "run `csm rotation rollback --reason ...`, and start the take-over again"}}
 }
 
-// refuseEndlessTakeover refuses a take-over that planSigners blocks, because Apply does not check that.
+// refuseEndlessTakeover refuses a take-over that planSigners blocks, because decideStart does not check that.
 func (r *Rotations) refuseEndlessTakeover(ctx context.Context, w Wanted) error {
 	p, err := r.Plan(ctx, w)
 	if i := slices.IndexFunc(p.Blockers, func(x Reason) bool { return x.Code == cqlStoreShared }); i >= 0 {
