@@ -59,9 +59,10 @@ func (m machine) module() state.Module {
 			state.HandleDecided(r, m.decideRetire, m.storeChange)
 			state.HandleDecided(r, m.decideSetAside, m.storeChange)
 
-			// Release 1.2.0 lacks these two. Only Evictor proposes them, and removal.Ends gives it no work before Release13.
 			state.HandleDecided(r, m.decideStartEviction, m.storeStart)
 			state.HandleDecided(r, m.decideStopEviction, m.storeChange)
+			r.RefuseUntil(state.Release13, &clusterv1.StartEviction{})
+			r.RefuseUntil(state.Release13, &clusterv1.StopEviction{})
 			r.Audit(&clusterv1.StartEviction{}, EvictionStarted)
 			r.Audit(&clusterv1.StopEviction{}, EvictionStopped)
 		},

@@ -100,12 +100,17 @@ func Handle[C proto.Message, R proto.Message](r *Registry, fn func(a *Apply, com
 // controller, so the leader refuses it until the given migration or alteration is in force. By then every member
 // supports it.
 func HandleSince[C proto.Message, R proto.Message](r *Registry, number int, fn func(a *Apply, command C) (R, error)) {
+	var zero C
 	Handle(r, fn)
+	r.RefuseUntil(number, zero)
+}
+
+// RefuseUntil adds the gate of HandleSince to a command with another kind of handler.
+func (r *Registry) RefuseUntil(number int, command proto.Message) {
 	if r.since == nil {
 		r.since = map[string]int{}
 	}
-	var zero C
-	r.since[string(zero.ProtoReflect().Descriptor().FullName())] = number
+	r.since[Kind(command)] = number
 }
 
 // Apply is what a handler works with: one command inside the transaction of its batch.

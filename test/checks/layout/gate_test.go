@@ -17,7 +17,7 @@ import (
 const gate, _ = "state.Release13", uint(state.Release13 - state.Floor - 1)
 
 // numberAt gives the position of the schema number, by a function's name and its number of arguments.
-var numberAt = map[string]map[int]int{"InForce": {1: 0, 3: 2}, "HandleSince": {3: 1}}
+var numberAt = map[string]map[int]int{"InForce": {1: 0, 3: 2}, "HandleSince": {3: 1}, "RefuseUntil": {2: 0}}
 
 func TestEveryGateIsThatOfThisRelease(t *testing.T) {
 	files, uses := token.NewFileSet(), 0

@@ -42,7 +42,7 @@ func (d *drill) canary(ctx context.Context) error {
 	if at := strings.Index(out, "shop is secured"); at >= 0 {
 		fmt.Print(out[at:])
 	}
-	d.check(strings.Count(out, "every node refused") == 9, "with that client gone, the command ended with the agents' proofs")
+	d.check(strings.Count(out, "every node refused") == 10, "with that client gone, the command ended with the agents' proofs")
 	d.check(strings.Contains(out, "shop is secured.") && !strings.Contains(out, "Still open"), "no door is left open")
 	return err
 }
