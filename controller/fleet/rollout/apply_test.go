@@ -1,6 +1,7 @@
 package rollout_test
 
 import (
+	"context"
 	"encoding/hex"
 	"fmt"
 	"slices"
@@ -553,5 +554,18 @@ func TestAPlanCountsANodeFromBeingToldUntilItIsProved(t *testing.T) {
 	p, err := w.rollouts.Plan(ctx, w.spec())
 	if err != nil || p.Seconds < 3*45 || p.Seconds > 3*(45+10) {
 		t.Errorf("three nodes, one after the other, 45 s each: %v s, %v", p.Seconds, err)
+	}
+}
+
+func TestAnAbortEndsWithoutTheLeadersLoopIfNoClaimIsOpen(t *testing.T) {
+	w := newWorld(t, "r1", "r2", "r3")
+	name := w.start(rollout.DefaultSpec(cluster, rollout.Renew))
+	w.log.OnSignal(t, rollout.StepSignal, func(context.Context) error { return nil })
+
+	if err := w.rollouts.Set(ctx, name, rollout.AbortIt, "test", ann); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := w.rollouts.Get(ctx, name); err != nil || got.State != rollout.Aborted {
+		t.Errorf("got the state %q and %v, want aborted", got.State, err)
 	}
 }

@@ -215,7 +215,24 @@ func (r *Rollouts) Set(ctx context.Context, name, verb, reason, actor string) er
 		return fault.NoReason()
 	}
 	_, err := r.propose(ctx, name, actor, reason, &clusterv1.SetRollout{Rollout: name, Verb: verb, Reason: reason})
+	if err == nil && verb == AbortIt {
+		r.finishAbort(name)
+	}
 	return err
+}
+
+// finishAbort ends a rollout that has no open claim, so that its caller can start another at once. The steps are the leader's and
+// not the caller's, so they have a context of their own. After a failure, the leader's loop takes them.
+func (r *Rollouts) finishAbort(name string) {
+	const steps = 2 // drop the stores, and end
+
+	ctx, cancel := context.WithTimeout(context.Background(), state.DefaultTimeout)
+	defer cancel()
+	for range steps {
+		if r.watchOne(ctx, name, false) != nil {
+			return
+		}
+	}
 }
 
 // nameOf returns the full name of a rollout.

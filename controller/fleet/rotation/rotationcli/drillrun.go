@@ -352,7 +352,7 @@ func (d *drill) retire(ctx context.Context, r rotationView) error {
 	}
 }
 
-// clear reports whether all gates are open, apart from the named exceptions. Apply checks them again.
+// clear reports whether all gates are open, apart from the named exceptions. The leader checks them again.
 func (d *drill) clear(reasons []api.Reason) bool {
 	return !slices.ContainsFunc(reasons, func(r api.Reason) bool {
 		return !slices.Contains(d.ask.except, r.Node) && !slices.Contains(d.ask.except, r.Code)
