@@ -320,7 +320,7 @@ func (x *RolloutReply) GetRollout() string {
 	return ""
 }
 
-// AdvanceRollout lets a rollout take its next step. The state alone decides what that is.
+// AdvanceRollout lets a rollout take its next step. The leader decides what that is.
 type AdvanceRollout struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rollout       string                 `protobuf:"bytes,1,opt,name=rollout,proto3" json:"rollout,omitempty"`

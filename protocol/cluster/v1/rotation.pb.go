@@ -291,7 +291,7 @@ func (x *StopEviction) GetName() string {
 	return ""
 }
 
-// AdvanceRotation lets the state decide whether to open waves, enter the next phase, or wait. It is safe at any time.
+// AdvanceRotation lets the leader decide whether to open waves, enter the next phase, or wait. It is safe at any time.
 type AdvanceRotation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`

@@ -156,7 +156,7 @@ func (x *SystemRotationReply) GetAction() string {
 	return ""
 }
 
-// AdvanceSystemRotation lets the state decide the next step. It is safe at any time.
+// AdvanceSystemRotation lets the leader decide the next step. It is safe at any time.
 type AdvanceSystemRotation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
