@@ -45,9 +45,12 @@ func (r *Runner) newStep(v View) step {
 	if last.LeftAlone && hasFile {
 		s = r.continued(*last, s.ID, v.Now)
 	}
-	s.Unchecked, s.Service.baseline = true, last.Service.baseline
+	s.IsRetry, s.Unchecked, s.Service.baseline = true, true, last.Service.baseline
 	return s
 }
+
+// awaitsRetry reports whether a failed step may have left the node broken.
+func (r *Runner) awaitsRetry() bool { return r.Failed != nil || r.Step.IsRetry && r.Step.Phase != done }
 
 func (s *step) hasGoalOf(other step) bool {
 	return s.Want == nil && other.Want == nil || tlschange.Same(s.Want, other.Want)

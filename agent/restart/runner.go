@@ -198,7 +198,7 @@ func (r *Runner) Facts() *agentv1.MigrationFacts {
 
 	f := &agentv1.MigrationFacts{Running: r.running().Proto(), ManageYaml: r.Site.ManageYAML, Hook: r.Site.Hook != "",
 		StoreFolder: r.Site.StoreFolder, Problem: clip.Bytes(problem, 1000), Step: r.Step.ID, Phase: r.Step.Phase,
-		Detail: clip.Bytes(r.Step.Detail, 1000)}
+		Detail: clip.Bytes(r.Step.Detail, 1000), AwaitsRetry: r.awaitsRetry()}
 	if r.inst != nil {
 		f.File, f.ClientTruststore = r.inst.Settings().Proto(), r.Site.paths(r.inst).ClientTruststore
 	}

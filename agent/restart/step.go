@@ -41,6 +41,8 @@ type step struct {
 	Deadline time.Time `json:"deadline,omitzero"`
 	// Unchecked is true if the node must pass the checks of a restart, also if it already runs with Want.
 	Unchecked bool `json:"unchecked,omitempty"`
+	// IsRetry is true if it has the goal of a step that has failed.
+	IsRetry bool `json:"isRetry,omitempty"`
 	// HookError is the failure of a hook that has left a starting Cassandra behind.
 	HookError string `json:"hookError,omitempty"`
 	// LeftAlone is true if the step has failed without touching the node. Its retry goes on with the same start.

@@ -93,6 +93,9 @@ func (r *run) nextMembers(f facts) []*member {
 	order = r.postponeHeld(f, order)
 
 	single := r.nextCanary(f, order)
+	if i := slices.IndexFunc(order, func(m *member) bool { return r.mayBeBroken(f, m) }); i >= 0 {
+		single = order[i]
+	}
 	if i := slices.IndexFunc(r.members, func(m *member) bool { return f.needsStep(m) && r.isCutOff(f, m) }); i >= 0 {
 		single = r.members[i]
 	}
@@ -104,6 +107,15 @@ func (r *run) nextMembers(f facts) []*member {
 		return []*member{single}
 	}
 	return r.fillPlaces(f, order)
+}
+
+// mayBeBroken reports whether a node runs, but its last step has failed. It counts as up, so no other may restart before it has
+// passed its checks. The order alone does not ensure that: it skips nodes that a missing one holds, and a new run begins it again.
+func (r *run) mayBeBroken(f facts, m *member) bool {
+	if !f.isRelease13 || r.Back {
+		return false
+	}
+	return f.node(m.node).Migration.GetAwaitsRetry() && !f.isMissing(m.node)
 }
 
 // missingChanges returns the changes that the member's cassandra.yaml needs for the current level.

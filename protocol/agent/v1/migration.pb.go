@@ -477,7 +477,9 @@ type MigrationFacts struct {
 	// The node is in its own list of seeds.
 	IsSeed bool `protobuf:"varint,221,opt,name=is_seed,json=isSeed,proto3" json:"is_seed,omitempty"`
 	// The agent knows RelayCQL, and agent.yaml lets it use the CQL port.
-	CanRelay      bool `protobuf:"varint,230,opt,name=can_relay,json=canRelay,proto3" json:"can_relay,omitempty"`
+	CanRelay bool `protobuf:"varint,230,opt,name=can_relay,json=canRelay,proto3" json:"can_relay,omitempty"`
+	// An earlier step has failed, and no later one has ended yet. The node may be broken.
+	AwaitsRetry   bool `protobuf:"varint,240,opt,name=awaits_retry,json=awaitsRetry,proto3" json:"awaits_retry,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -620,6 +622,13 @@ func (x *MigrationFacts) GetIsSeed() bool {
 func (x *MigrationFacts) GetCanRelay() bool {
 	if x != nil {
 		return x.CanRelay
+	}
+	return false
+}
+
+func (x *MigrationFacts) GetAwaitsRetry() bool {
+	if x != nil {
+		return x.AwaitsRetry
 	}
 	return false
 }
@@ -1898,7 +1907,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x04look\x18\x06 \x01(\x04R\x04look\x12\x14\n" +
 	"\x05watch\x18\a \x01(\bR\x05watch\x12\x14\n" +
 	"\x05relay\x18\b \x01(\bR\x05relay\x12%\n" +
-	"\battempts\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\bR\battempts\"\x93\x05\n" +
+	"\battempts\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\bR\battempts\"\xb7\x05\n" +
 	"\x0eMigrationFacts\x12-\n" +
 	"\x04file\x18\x01 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\x04file\x123\n" +
 	"\arunning\x18\x02 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\arunning\x12\x1f\n" +
@@ -1917,7 +1926,8 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\x12.\n" +
 	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\x12\x18\n" +
 	"\ais_seed\x18\xdd\x01 \x01(\bR\x06isSeed\x12\x1c\n" +
-	"\tcan_relay\x18\xe6\x01 \x01(\bR\bcanRelay\"\xc2\x06\n" +
+	"\tcan_relay\x18\xe6\x01 \x01(\bR\bcanRelay\x12\"\n" +
+	"\fawaits_retry\x18\xf0\x01 \x01(\bR\vawaitsRetry\"\xc2\x06\n" +
 	"\tDoorFacts\x120\n" +
 	"\x05doors\x18\x01 \x03(\v2\x12.csm.agent.v1.DoorB\x06\xea\xe0\x18\x02\x10\bR\x05doors\x12!\n" +
 	"\fstorage_port\x18( \x01(\rR\vstoragePort\x12#\n" +
