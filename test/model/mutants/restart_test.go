@@ -121,7 +121,7 @@ var restartEdits = []edit{
 	neverTrue(restartRetry, `v.Target == nil`),
 	neverTrue(restartRetry, `r.Step.ID != 0`),
 	neverTrue(restartRetry, `!last.hasGoalOf(s)`),
-	{restartRetry, `s.Unchecked, s.Service.baseline = true, last.Service.baseline`, `s.Unchecked = true`},
+	{restartRetry, `s.IsRetry, s.Unchecked, s.Service.baseline = true, true, last.Service.baseline`, `s.IsRetry, s.Unchecked = true, true`},
 	neverTrue(restartStep, `needsNoRestart && s.Unchecked`),
 	neverTrue(restartStep, `s.Process != "" && r.process() != s.Process`),
 	neverTrue(restartStep, `r.Failed != was.Failed`),
