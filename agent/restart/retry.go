@@ -50,7 +50,13 @@ func (r *Runner) newStep(v View) step {
 }
 
 // awaitsRetry reports whether a failed step may have left the node broken.
-func (r *Runner) awaitsRetry() bool { return r.Failed != nil || r.Step.IsRetry && r.Step.Phase != done }
+func (r *Runner) awaitsRetry() bool {
+	s := &r.Step
+	if s.Phase == failed || r.Failed != nil { // a step of an earlier run fails without halting the present one
+		return true
+	}
+	return s.IsRetry && s.Phase != done
+}
 
 func (s *step) hasGoalOf(other step) bool {
 	return s.Want == nil && other.Want == nil || tlschange.Same(s.Want, other.Want)

@@ -109,8 +109,8 @@ func (r *run) nextMembers(f facts) []*member {
 	return r.fillPlaces(f, order)
 }
 
-// mayBeBroken reports whether a node runs, but its last step has failed. It counts as up, so no other may restart before it has
-// passed its checks. The order alone does not ensure that: it skips nodes that a missing one holds, and a new run begins it again.
+// mayBeBroken reports whether a node runs, but its last step has failed. It counts as up, so it must restart
+// before any other. The order alone does not ensure that: it skips nodes that a missing one holds, and a new run begins it again.
 func (r *run) mayBeBroken(f facts, m *member) bool {
 	if !f.isRelease13 || r.Back {
 		return false
