@@ -18911,6 +18911,9 @@ components:
           type:
             - array
             - "null"
+        isFirst:
+          description: an application without a grant gets the existing keyspaces, and may create more
+          type: boolean
         keepsLogins:
           description: CSM cannot write roles on this ring, so a bundle has no login
           type: boolean
@@ -18977,8 +18980,32 @@ components:
     SecureProgress:
       additionalProperties: false
       properties:
+        acceptsLogins:
+          description: the creator may call setLogins now
+          type: boolean
+        applications:
+          description: the roles without the superuser
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         byRack:
           type: boolean
+        filesWork:
+          description: a bundle that is created now works at once, and after the last pass
+          type: boolean
+        next:
+          description: 'what the client does now: setLogins, one more setLogins, or createBundle'
+          items:
+            enum:
+              - send-passwords
+              - restore-logins
+              - give-files
+            type: string
+          type:
+            - array
+            - "null"
         proofs:
           description: empty unless the state is done
           items:
@@ -19002,6 +19029,9 @@ components:
           type:
             - array
             - "null"
+        superuser:
+          description: the superuser whose password the operator holds
+          type: string
         wholeRacks:
           type: boolean
         windows:
@@ -19059,6 +19089,9 @@ components:
           type: string
         title:
           type: string
+        writesRoles:
+          description: it needs setLogins
+          type: boolean
       required:
         - name
         - title

@@ -33,7 +33,7 @@ type RoleReader func(ctx context.Context, cluster string) (RingRoles, error)
 func isOptionalStage(name string) bool { return slices.Contains(stageNames((*stage).isOptional), name) }
 
 func checkSkipped(names []string) error {
-	known := stageNames(func(x *stage) bool { return !x.isOptional() })
+	known := stageNames(func(x *stage) bool { return !x.isOptional() || x.isAccessStage() })
 	for _, name := range names {
 		if !slices.Contains(known, name) {
 			return fault.New(fault.Invalid, "bad-stage", "%.40q is not a stage", name).Do("use %s", strings.Join(known, ", "))

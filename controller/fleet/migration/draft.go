@@ -64,6 +64,9 @@ func (m Migrations) readDraft(ctx context.Context, s Spec) (*draft, error) {
 	if s.Goal == Secure {
 		s.Seen = d.seeRoles(ctx, m.ReadRoles)
 	}
+	if s.Goal == Secure && d.isRelease13 { // so that the run's result names them, whichever client shows it
+		s.Skip = append(s.Skip, stageNames(func(x *stage) bool { return x.isAccessStage() && slices.Contains(d.skip, x.name) })...)
+	}
 	if d.resolve(s); s.Goal != Secure || d.isLive() {
 		return d, nil
 	}

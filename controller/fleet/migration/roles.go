@@ -90,6 +90,7 @@ func (r *run) rolesDue() bool {
 
 // SetLogins does the work on roles that is due, and records it.
 func (m Migrations) SetLogins(ctx context.Context, name string, logins RingLogins, write RoleWriter, actor string) error {
+	c := &clusterv1.RecordMigrationRoles{Migration: name}
 	work, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (RoleWork, error) {
 		r, err := readRun(ctx, q, name)
 		if err != nil {
@@ -105,6 +106,9 @@ func (m Migrations) SetLogins(ctx context.Context, name string, logins RingLogin
 		}
 
 		work, err := r.roleWork(f, logins, actor)
+		if f.isRelease13 {
+			c.Superuser = work.superuser()
+		}
 		for _, earlier := range history {
 			if earlier.Secure != nil {
 				work.Known = append(work.Known, earlier.Secure.Created...)
@@ -115,7 +119,7 @@ func (m Migrations) SetLogins(ctx context.Context, name string, logins RingLogin
 	if err != nil || state.OnlyTries(ctx) {
 		return err
 	}
-	c := &clusterv1.RecordMigrationRoles{Migration: name, Finished: work.Finish}
+	c.Finished = work.Finish
 	for _, l := range work.New() {
 		c.Created = append(c.Created, l.Role)
 	}
@@ -137,6 +141,17 @@ func (l RingLogins) New() []RingLogin {
 		return l.Applications
 	}
 	return append([]RingLogin{*l.Superuser}, l.Applications...)
+}
+
+// superuser returns the superuser that outlasts the role cassandra, or "".
+func (l RingLogins) superuser() string {
+	switch {
+	case l.Superuser != nil:
+		return l.Superuser.Role
+	case l.Current != nil && l.Current.Role != tlschange.DefaultRole:
+		return l.Current.Role
+	}
+	return ""
 }
 
 // roleWork decides what a request may do. It advances r, which must be a copy.
@@ -198,6 +213,7 @@ func decideRoles(in *state.Deciding, c *clusterv1.RecordMigrationRoles) (*result
 	areFirst := !s.RolesWritten
 	s.RolesWritten, s.RolesFinished, r.Progress = true, s.RolesFinished || c.Finished, in.Now.UnixMilli()
 	s.Created, s.Covered = union(s.Created, c.Created, maxCreated), union(s.Covered, c.Covered, maxCovered)
+	s.Superuser = cmp.Or(c.Superuser, s.Superuser)
 
 	return r.advanceWith(in, func(f facts) error {
 		if f.hasLogins && areFirst { // earlier answers lack the new replicas, or the agents' login

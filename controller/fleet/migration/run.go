@@ -113,6 +113,8 @@ type securing struct {
 	StoragePort string `json:",omitempty"`
 	// Created and Covered are as in RecordMigrationRoles.
 	Created, Covered []string
+	// Superuser is as in RecordMigrationRoles.
+	Superuser string `json:",omitempty"`
 	// Canaries lists the data centres whose watch on a canary has begun, and Cleared those where it has lasted the quiet period.
 	Canaries, Cleared []string
 	// These turn true in this order. Finishing begins after the last restart.
@@ -124,6 +126,14 @@ type securing struct {
 }
 
 func (s *securing) skips(stage string) bool { return slices.Contains(s.Skipped, stage) }
+
+// superuser returns the role of the operator's superuser, or "". A run of 1.2.0 has only stored it as the first role that it wrote.
+func (s *securing) superuser() string {
+	if s.Superuser == "" && len(s.Created) > 0 && s.runs(StageSuperuser) {
+		return s.Created[0]
+	}
+	return s.Superuser
+}
 
 // runs reports whether this migration carries out a stage that is not optional.
 func (s *securing) runs(stage string) bool { return !s.skips(stage) && !slices.Contains(s.Had, stage) }

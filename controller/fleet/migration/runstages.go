@@ -9,6 +9,9 @@ import (
 
 func (x *stage) isOptional() bool { return x.obstacle != nil }
 
+// isAccessStage reports whether the stage is one of accessStages.
+func (x *stage) isAccessStage() bool { return x.isOptional() && x.writesRoles }
+
 // canBeAdded reports whether --add takes the stage.
 func (x *stage) canBeAdded() bool { return x.isOptional() || x.partOf != "" }
 

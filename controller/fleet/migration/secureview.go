@@ -29,6 +29,7 @@ type SecurePlan struct {
 	HasSuperuser bool     `json:"hasSuperuser,omitempty" doc:"CSM has its own superuser on the ring, so the run needs no password"`
 	Applications []string `json:"applications,omitempty" example:"medusa" doc:"tools that CSM has found; give each a login and a bundle"`
 
+	IsFirst     bool `json:"isFirst,omitempty" doc:"an application without a grant gets the existing keyspaces, and may create more"`
 	KeepsLogins bool `json:"keepsLogins,omitempty" doc:"CSM cannot write roles on this ring, so a bundle has no login"`
 
 	AgentApplications []string `json:"agentApplications,omitempty" example:"medusa" doc:"tools that get their files from the agents; give each a login"`
@@ -49,7 +50,8 @@ type SecureStage struct {
 	State string `json:"state" enum:"pending,done,skipped"`
 	Back  string `json:"back" doc:"how to undo it"`
 
-	Optional bool `json:"optional,omitempty" doc:"a cluster counts as secured without it"`
+	Optional    bool `json:"optional,omitempty" doc:"a cluster counts as secured without it"`
+	WritesRoles bool `json:"writesRoles,omitempty" doc:"it needs setLogins"`
 }
 
 // SecureClient is a client with what it must do before the last pass.
@@ -69,6 +71,13 @@ type SecureProgress struct {
 	RolesWritten bool          `json:"rolesWritten" doc:"setLogins has succeeded, and may be repeated"`
 	Roles        []string      `json:"roles" doc:"whose passwords the migration has set"`
 	Proofs       []SecureProof `json:"proofs" doc:"empty unless the state is done"`
+
+	Superuser    string   `json:"superuser,omitempty" doc:"the superuser whose password the operator holds"`
+	Applications []string `json:"applications,omitempty" doc:"the roles without the superuser"`
+
+	Next          []SecureTask `json:"next,omitempty" enum:"send-passwords,restore-logins,give-files" doc:"what the client does now: setLogins, one more setLogins, or createBundle"`
+	AcceptsLogins bool         `json:"acceptsLogins,omitempty" doc:"the creator may call setLogins now"`
+	FilesWork     bool         `json:"filesWork,omitempty" doc:"a bundle that is created now works at once, and after the last pass"`
 }
 
 // SecureProof is an attempt that every node refused.
@@ -107,7 +116,8 @@ func (r *run) describeStages() (out []SecureStage) {
 
 	for i := range stages {
 		x := &stages[i]
-		v := SecureStage{x.name, x.title, "pending", x.wayBack(), x.canBeAdded()}
+		v := SecureStage{Name: x.name, Title: x.title, State: "pending", Back: x.wayBack(), WritesRoles: x.writesRoles,
+			Optional: x.canBeAdded() && x.name != StageChosenAccess} // without it, a stranger's login may still work
 		if x.name == StageEncryption && s.skips(StageClientCertificates) {
 			v.Title = "require mutual TLS between nodes, and TLS from clients"
 		}
@@ -119,9 +129,9 @@ func (r *run) describeStages() (out []SecureStage) {
 		areRolesDone := x.set == nil && s.RolesWritten && (!comesLast || s.RolesFinished)
 
 		switch {
-		case x.isRare && !r.has(x):
+		case x.isRare && !r.has(x) && !slices.Contains(r.Spec.Skip, x.name):
 			continue
-		case s.skips(x.name):
+		case s.skips(x.name), x.isAccessStage() && !r.has(x):
 			v.State = "skipped"
 		case r.allShow(x, level), slices.Contains(r.Spec.Seen, x.name), areRolesDone:
 			v.State = "done"
@@ -139,6 +149,9 @@ func (r *run) secureProgress() *SecureProgress {
 	}
 	v := &SecureProgress{Windows: r.Spec.Windows, ByRack: r.Spec.ByRack, WholeRacks: r.Spec.WholeRacks, Stages: r.describeStages(),
 		RolesWritten: r.Secure.RolesWritten, Roles: append([]string{}, r.Secure.Created...), Proofs: []SecureProof{}}
+	v.Superuser = r.Secure.superuser()
+	v.Applications = slices.DeleteFunc(slices.Clone(v.Roles), func(role string) bool { return role == v.Superuser })
+
 	if r.State == Done {
 		for _, name := range r.attempts() {
 			v.Proofs = append(v.Proofs, SecureProof{name, attemptTitles[name], len(r.members), state.Time(r.Ended)})
@@ -154,7 +167,7 @@ func (d *draft) securePlan(p MigrationPlan) *SecurePlan {
 	v.brief = len(d.briefClients())
 	v.Applications, v.AgentApplications = d.foundApplications()
 	v.CanSkip, v.CanAdd = stageNames(func(*stage) bool { return true }), stageNames((*stage).canBeAdded)
-	v.Keyspaces, v.KeepsLogins = d.picture.Names, d.keepsLogins()
+	v.Keyspaces, v.KeepsLogins, v.IsFirst = d.picture.Names, d.keepsLogins(), d.isFirstSecuring()
 	if d.roles != nil {
 		v.Roles, v.HasSuperuser = d.roles.Names, d.roles.HasOwnSuperuser
 		v.Keyspaces = append(slices.Clone(d.roles.Keyspaces), topology.AuthKeyspace)

@@ -124,6 +124,7 @@ func (m Migrations) readViews(ctx context.Context, selected func(string) bool, w
 					return nil, err
 				}
 			}
+			v.addNextTasks()
 			out = append(out, v)
 		}
 		return out, err

@@ -13,7 +13,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const maxCompletions = 5000
+const (
+	maxCompletions    = 5000
+	completionTimeout = 2 * time.Second
+)
 
 // completeNames completes clusters, nodes, CAs and tenants in the whole tree, by the name of a flag or of the first
 // argument. A command's own completion takes precedence.
@@ -55,9 +58,27 @@ func firstArgument(c *cobra.Command) string {
 
 // CompleteFlag completes a flag with fixed values. In a list, it completes the value after the last comma.
 func CompleteFlag(c *cobra.Command, flag string, values ...string) {
-	_ = c.RegisterFlagCompletionFunc(flag, func(_ *cobra.Command, _ []string, typed string) (out []string, _ cobra.ShellCompDirective) {
+	completeList(c, flag, func(*cobra.Command, []string) []string { return values })
+}
+
+// CompleteFlagWith is CompleteFlag for values that a controller names. It waits for them for two seconds.
+func (a *App) CompleteFlagWith(c *cobra.Command, flag string, read func(ctx context.Context, s *Session, args []string) []string) {
+	completeList(c, flag, func(cmd *cobra.Command, args []string) []string {
+		s, err := a.Open(cmd)
+		if err != nil {
+			return nil
+		}
+
+		ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
+		defer cancel()
+		return read(ctx, s, args)
+	})
+}
+
+func completeList(c *cobra.Command, flag string, values func(cmd *cobra.Command, args []string) []string) {
+	_ = c.RegisterFlagCompletionFunc(flag, func(cmd *cobra.Command, args []string, typed string) (out []string, _ cobra.ShellCompDirective) {
 		earlier := typed[:strings.LastIndex(typed, ",")+1]
-		for _, value := range values {
+		for _, value := range values(cmd, args) {
 			out = append(out, earlier+value)
 		}
 		return out, cobra.ShellCompDirectiveNoFileComp
@@ -81,7 +102,7 @@ func Names[T any](a *App, cmd *cobra.Command, list func(*Session) op.Request[op.
 	if err != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
+	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 	defer cancel()
 	for token := ""; ; {
 		p, _, err := Do(ctx, s, op.As[op.Page[api.Named]](list(s)).With(op.Paged(200, token)))

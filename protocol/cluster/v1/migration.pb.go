@@ -398,7 +398,9 @@ type RecordMigrationRoles struct {
 	// Roles that keep their access when permissions are turned on.
 	Covered []string `protobuf:"bytes,3,rep,name=covered,proto3" json:"covered,omitempty"`
 	// A superuser has logged in after the last restart, and has retired the role cassandra if that was planned.
-	Finished      bool `protobuf:"varint,4,opt,name=finished,proto3" json:"finished,omitempty"`
+	Finished bool `protobuf:"varint,4,opt,name=finished,proto3" json:"finished,omitempty"`
+	// The superuser whose password the operator holds. It is empty until the upgrade from 1.2.0 is finalized.
+	Superuser     string `protobuf:"bytes,5,opt,name=superuser,proto3" json:"superuser,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -459,6 +461,13 @@ func (x *RecordMigrationRoles) GetFinished() bool {
 		return x.Finished
 	}
 	return false
+}
+
+func (x *RecordMigrationRoles) GetSuperuser() string {
+	if x != nil {
+		return x.Superuser
+	}
+	return ""
 }
 
 // RecordFailedLogins tells a migration which clients a node has refused for their password.
@@ -698,14 +707,15 @@ const file_cluster_v1_migration_proto_rawDesc = "" +
 	"\rallow_clients\x18\x04 \x03(\tB\t\xea\xe0\x18\x05\b@\x10\x80\x02R\fallowClients\x12#\n" +
 	"\arestart\x18\x05 \x03(\tB\t\xea\xe0\x18\x05\b?\x10\xe8\aR\arestart\x12\x1e\n" +
 	"\bquiet_ms\x18\x06 \x01(\x03H\x00R\aquietMs\x88\x01\x01B\v\n" +
-	"\t_quiet_ms\"\xa5\x01\n" +
+	"\t_quiet_ms\"\xcc\x01\n" +
 	"\x14RecordMigrationRoles\x12%\n" +
 	"\tmigration\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tmigration\x12$\n" +
 	"\acreated\x18\x02 \x03(\tB\n" +
 	"\xea\xe0\x18\x06\b\x80\x01\x10\x80\x02R\acreated\x12$\n" +
 	"\acovered\x18\x03 \x03(\tB\n" +
 	"\xea\xe0\x18\x06\b\x80\x01\x10\xe8\aR\acovered\x12\x1a\n" +
-	"\bfinished\x18\x04 \x01(\bR\bfinished\"\x95\x01\n" +
+	"\bfinished\x18\x04 \x01(\bR\bfinished\x12%\n" +
+	"\tsuperuser\x18\x05 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\tsuperuser\"\x95\x01\n" +
 	"\x12RecordFailedLogins\x12%\n" +
 	"\tmigration\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tmigration\x12\x1b\n" +
 	"\x04node\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12;\n" +

@@ -9,7 +9,7 @@ import (
 
 func TestConnectAsksForTheSuperuserThatReplacedCassandra(t *testing.T) {
 	for state, want := range map[string]string{"done": "dba", "skipped": "", "pending": ""} {
-		secure := &api.SecureProgress{Roles: []string{"dba", "app"}, Stages: []api.SecureStage{{Name: "retire", State: state}}}
+		secure := &api.SecureProgress{Superuser: "dba", Stages: []api.SecureStage{{Name: "retire", State: state}}}
 		if got := migrationcli.NewSuperuser([]api.Migration{{Secure: secure}, {}}); got != want {
 			t.Errorf("retire is %s: got %q, want %q", state, got, want)
 		}

@@ -56,25 +56,6 @@ func withNames(apps, names []string) []string {
 	return apps
 }
 
-// servesWhileRestarting is the size from which a ring can create a login while one node is down.
-const servesWhileRestarting = 3
-
-// areDue reports whether the files can be made now. On a small ring that does not pause, they wait for the end of the run.
-func (f *appFiles) areDue(m api.Migration) bool {
-	if f.hasTried || len(f.pending) == 0 {
-		return false
-	}
-	if m.State != "running" || m.Back {
-		return false
-	}
-	if !m.Secure.RolesWritten && !f.lackLogins || stateOf(m.Secure.Stages, "certificates") != "done" {
-		return false
-	}
-
-	awaitsClient := slices.ContainsFunc(m.Awaits, func(r api.Reason) bool { return r.Except != "" })
-	return m.QuietSeconds > 0 || awaitsClient || len(m.Nodes) >= servesWhileRestarting
-}
-
 // bundleID leaves APP-CLUSTER to `csm bundle create`.
 func (x *securing) bundleID(role string) string {
 	cluster, app := resource.Last(x.cluster), tlschange.ApplicationID(role)
@@ -116,10 +97,7 @@ func (x *securing) awaitFiles() {
 		x.files.pending = withNames(x.files.pending, []string{l.Role})
 	}
 
-	written := slices.Clone(x.m.Secure.Roles)
-	if len(written) > 0 && stateOf(x.m.Secure.Stages, "superuser") != "skipped" {
-		written = written[1:] // the superuser is written first
-	}
+	written := slices.Clone(x.m.Secure.Applications)
 	x.files.pending = withNames(x.files.pending, slices.DeleteFunc(written, func(role string) bool { return role == x.newSuperuser }))
 }
 

@@ -228,11 +228,10 @@ func (x *passwordChange) findSuperuser() (string, error) {
 
 // NewSuperuser returns the role by which `csm cluster secure` last replaced cassandra, or "".
 func NewSuperuser(all []api.Migration) (role string) {
-	retired := func(s api.SecureStage) bool { return s.Name == "retire" && s.State == "done" }
 	slices.SortFunc(all, func(a, b api.Migration) int { return cmp.Compare(a.Revision, b.Revision) })
 	for _, m := range all {
-		if m.Secure != nil && len(m.Secure.Roles) > 0 && slices.ContainsFunc(m.Secure.Stages, retired) {
-			role = m.Secure.Roles[0] // the superuser is written first
+		if m.Secure != nil && stateOf(m.Secure.Stages, "retire") == "done" {
+			role = cmp.Or(m.Secure.Superuser, role)
 		}
 	}
 	return role

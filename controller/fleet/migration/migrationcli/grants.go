@@ -76,11 +76,6 @@ func (p *passwords) describeAccess(role string, isFirst bool) string {
 	return role + " gets no keyspace until you name one, with --grant or `csm db grant`"
 }
 
-// isFirstSecuring mirrors the controllers' rule, for the words of a plan.
-func isFirstSecuring(stages []api.SecureStage) bool {
-	return slices.ContainsFunc([]string{"superuser", "logins", "permissions"}, func(name string) bool { return stateOf(stages, name) == "pending" })
-}
-
 // keepNamed keeps the logins among --app that a plan would disable. They have their passwords already.
 func (p *passwords) keepNamed(plan *api.SecurePlan) {
 	p.kept = slices.DeleteFunc(slices.Clone(p.apps), func(role string) bool {

@@ -41,7 +41,7 @@ func TestAMistypedGrantIsRefusedWithThePlan(t *testing.T) {
 
 func TestTheRunNamesTheApplicationsOfALostFile(t *testing.T) {
 	x := securing{passwords: passwords{newSuperuser: "admin"}}
-	x.m.Secure = &api.SecureProgress{RolesWritten: true, Roles: []string{"root", "orders", "admin"}}
+	x.m.Secure = &api.SecureProgress{RolesWritten: true, Applications: []string{"orders", "admin"}}
 
 	x.awaitFiles()
 	if want := []string{"orders"}; !slices.Equal(x.files.pending, want) {

@@ -186,12 +186,6 @@ func (p *passwords) hasApp(role string) bool {
 	return slices.ContainsFunc(p.saved.Applications, func(l api.RingLogin) bool { return l.Role == role })
 }
 
-// writesRoles reports whether a stage is pending for which CSM needs a superuser.
-func writesRoles(stages []api.SecureStage) bool {
-	return slices.ContainsFunc([]string{"replication", "superuser", "logins", "permissions", "retire", "csm-superuser", "chosen-access"},
-		func(name string) bool { return stateOf(stages, name) == "pending" })
-}
-
 // hasSuperuser reports whether the operator holds the password of the new superuser, or of one that makes it needless.
 func (p *passwords) hasSuperuser(stages []api.SecureStage) bool {
 	return p.saved.Superuser != nil || p.current.Role == p.newSuperuser ||

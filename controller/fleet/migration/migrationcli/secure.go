@@ -30,13 +30,6 @@ const (
 	maxFileTries = 5
 )
 
-// The names of the stages, for completion. It must work at once, so it does not ask for a plan.
-var (
-	basicStages   = []string{"certificates", "replication", "superuser", "encryption", "logins", "permissions", "audit", "retire"}
-	addableStages = []string{"client-certificates", "csm-superuser", "chosen-access",
-		"nodes-only", "endpoints", "jmx-login", "jmx", "post-quantum", "local-logins", "quorum-logins", "restore-port"}
-)
-
 // securing is one run of `csm cluster secure`.
 type securing struct {
 	*cli.Session
@@ -50,8 +43,8 @@ type securing struct {
 	raw     json.RawMessage
 	open    []api.OpenDoor
 	adopt   Adopt
-	// hasSentLate is true once the command has sent the logins after the last pass.
-	hasSentLate bool
+	// hasRestored is true once the command has done the task restoreLogins, which the run names for as long as it waits.
+	hasRestored bool
 	// hadSuperuser is true if CSM had its own superuser before the run.
 	hadSuperuser bool
 	// isUnconnected is true if CSM has no login to the ring at the end, so that `csm db` does not work.
@@ -78,8 +71,8 @@ func Secure(a *cli.App, adopt Adopt, create CreateBundle) *cobra.Command {
 	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan leaves out or only offers, such as jmx-login or restore-port")
 	flags.StringVar(&x.body.Quiet, "quiet-period", "", "how long clients are watched before a stage (default 24h; 0s in a trial or for one unused node)")
 	flags.StringArrayVar(&x.body.Windows, "window", nil, "maintenance window in which nodes restart, UTC: 'Mon-Fri 01:00-05:00'")
-	cli.CompleteFlag(c, "skip", slices.Concat(basicStages, addableStages)...)
-	cli.CompleteFlag(c, "add", addableStages...)
+	completeStages(a, c, "skip", func(p *api.SecurePlan) []string { return p.CanSkip })
+	completeStages(a, c, "add", func(p *api.SecurePlan) []string { return p.CanAdd })
 	addRackFlags(c, &x.body.ByRack, &x.body.WholeRacks)
 	x.addFlags(c)
 	x.files.addFlags(c)
@@ -125,9 +118,9 @@ func (x *securing) run() error {
 		x.awaitFiles()
 	}
 	// A repeated command may bring a new application, or replace a lost password.
-	for send := x.m.Secure.RolesWritten; ; send = needsPasswords(x.m) || x.mustRestoreLogins(x.m) {
-		if send && x.m.State == "running" && !x.m.Back {
-			x.hasSentLate = hasEndedPasses(x.m)
+	for send := x.m.Secure.AcceptsLogins; ; send = x.mustSendLogins(x.m) {
+		if send {
+			x.hasRestored = x.hasRestored || asks(x.m, restoreLogins)
 			if err := x.sendLogins(); err != nil {
 				return err
 			}
@@ -152,27 +145,12 @@ func (x *securing) run() error {
 // nextTask returns what this command must do for the migration now, or a zero Wait.
 func (x *securing) nextTask(m api.Migration) ringview.Wait {
 	switch {
-	case needsPasswords(m), x.mustRestoreLogins(m):
+	case x.mustSendLogins(m):
 		return ringview.Wait{Code: "passwords-needed", Text: "this command sends the passwords"}
 	case x.files.areDue(m):
 		return ringview.Wait{Code: "files", Text: "this command writes the applications' files"}
 	}
 	return ringview.Wait{}
-}
-
-// mustRestoreLogins reports whether the run waits after its last pass. A stranger's login must not work for that long, and his change
-// to the agents' role may be the cause of the wait.
-func (x *securing) mustRestoreLogins(m api.Migration) bool {
-	if x.hasSentLate || m.Back || !hasEndedPasses(m) {
-		return false
-	}
-
-	isHeld := slices.ContainsFunc(m.Awaits, func(r api.Reason) bool { return r.Code != "checking" })
-	return isHeld && m.Secure.RolesWritten && stateOf(m.Secure.Stages, "chosen-access") == "pending"
-}
-
-func hasEndedPasses(m api.Migration) bool {
-	return !slices.ContainsFunc(m.Passes, func(p api.MigrationPass) bool { return p.State != "done" })
 }
 
 // conclude reports a migration that has stopped running. It says "secured" only after new attempts.
@@ -217,10 +195,6 @@ func (x *securing) prove() ([]api.Protection, error) {
 	isOff := func(x api.Protection) bool { return x.State == "off" || x.State == "partly" }
 	tried := slices.DeleteFunc(p.Protections, func(x api.Protection) bool { return !x.Required || x.Proof == "" || isOff(x) })
 	return tried, cmp.Or(err, protectioncli.Lost(p))
-}
-
-func needsPasswords(m api.Migration) bool {
-	return slices.ContainsFunc(m.Awaits, func(r api.Reason) bool { return r.Code == "passwords-needed" })
 }
 
 func (x *securing) resumeOrStart() (err error) {
@@ -338,6 +312,10 @@ func (x *securing) resume() error {
 	if x.m.Secure == nil {
 		return fault.New(fault.Refused, "migration-blocked", "%s is %s", id, x.m.State).Do("see `%s`", commandFor(x.m, "status"))
 	}
+	if err := checkGivesTasks(x.m.Secure.Stages); err != nil {
+		return err
+	}
+
 	quiet, _ := duration.Parse(x.body.Quiet) // an invalid one is zero
 	pending := func(name string) bool { return stateOf(x.m.Secure.Stages, name) == "pending" }
 	skipped := func(name string) bool { return stateOf(x.m.Secure.Stages, name) == "skipped" }
@@ -414,10 +392,13 @@ func (x *securing) readPlan() (p api.MigrationPlan, raw json.RawMessage, err err
 			break
 		}
 	}
-	if err == nil && p.Secure == nil { // another migration has just begun
-		err = blockedError(p)
+	switch {
+	case err != nil:
+		return p, raw, err
+	case p.Secure == nil: // another migration has just begun
+		return p, raw, blockedError(p)
 	}
-	return p, raw, err
+	return p, raw, checkGivesTasks(p.Secure.Stages)
 }
 
 func (x *securing) sendLogins() error {

@@ -130,7 +130,7 @@ func (x *securing) decisions(p api.MigrationPlan) *lines {
 func (x *securing) details(p api.MigrationPlan) *lines {
 	var out lines
 	x.addPasses(&out, p.Passes)
-	addStages(&out, x.withSkippedAccess(p.Secure.Stages))
+	addStages(&out, p.Secure.Stages)
 	for _, added := range fleetcli.DescribeKeptNames(x.names) {
 		out.add("%s", added)
 	}
@@ -140,7 +140,7 @@ func (x *securing) details(p api.MigrationPlan) *lines {
 		return isPresent || !writesRoles(p.Secure.Stages) && len(p.Secure.Roles) == 0
 	})
 	for _, role := range slices.Concat(created, x.kept) {
-		out.add("%s.", x.describeAccess(role, isFirstSecuring(p.Secure.Stages)))
+		out.add("%s.", x.describeAccess(role, p.Secure.IsFirst))
 	}
 	if x.createsSuperuser(p.Secure.Stages, nil) {
 		created = append([]string{x.newSuperuser + " (superuser)"}, created...)
@@ -198,16 +198,6 @@ func (x *securing) warnOfKeptStages(stages []api.SecureStage) {
 			x.Say("warning: the cluster keeps the stage %s: --skip undoes nothing, but `csm migration rollback` undoes a run of CSM", name)
 		}
 	}
-}
-
-// withSkippedAccess adds the stages on access that --skip has left out, because a run lists them only if it has them.
-func (x *securing) withSkippedAccess(stages []api.SecureStage) []api.SecureStage {
-	for _, name := range []string{"csm-superuser", "chosen-access"} {
-		if slices.Contains(x.body.Skip, name) && stateOf(stages, name) == "" {
-			stages = append(slices.Clone(stages), api.SecureStage{Name: name, State: "skipped", Optional: name == "csm-superuser"})
-		}
-	}
-	return stages
 }
 
 // addStages leaves out those that are done. In a repair, some nodes lack them until its pass has ended.
@@ -281,7 +271,7 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 	var out lines
 	var skipped []string
 	id, result := resource.Last(x.cluster), x.m.Secure
-	for _, s := range x.withSkippedAccess(result.Stages) {
+	for _, s := range result.Stages {
 		if s.State == "skipped" && !s.Optional {
 			skipped = append(skipped, s.Name)
 		}

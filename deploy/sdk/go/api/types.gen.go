@@ -4203,6 +4203,7 @@ type SecurePlan struct {
 	Clients           []SecureClient   `json:"clients"`                    // seen in the last 30 days
 	HasSuperuser      bool             `json:"hasSuperuser,omitzero"`      // CSM has its own superuser on the ring, so the run needs no password
 	HostNames         []AddedHostNames `json:"hostNames,omitzero"`         // add these to the names of the nodes before the start
+	IsFirst           bool             `json:"isFirst,omitzero"`           // an application without a grant gets the existing keyspaces, and may create more
 	KeepsLogins       bool             `json:"keepsLogins,omitzero"`       // CSM cannot write roles on this ring, so a bundle has no login
 	Keyspaces         []string         `json:"keyspaces,omitzero"`         // those of applications, and system_auth; absent unless CSM knows all
 	Notes             []string         `json:"notes,omitzero"`             // side effects that need no decision
@@ -4216,13 +4217,18 @@ type SecurePlan struct {
 }
 
 type SecureProgress struct {
-	ByRack       bool          `json:"byRack,omitzero"`
-	Proofs       []SecureProof `json:"proofs"`       // empty unless the state is done
-	Roles        []string      `json:"roles"`        // whose passwords the migration has set
-	RolesWritten bool          `json:"rolesWritten"` // setLogins has succeeded, and may be repeated
-	Stages       []SecureStage `json:"stages"`
-	WholeRacks   bool          `json:"wholeRacks,omitzero"`
-	Windows      []string      `json:"windows,omitzero"` // nodes restart only then, UTC
+	AcceptsLogins bool          `json:"acceptsLogins,omitzero"` // the creator may call setLogins now
+	Applications  []string      `json:"applications,omitzero"`  // the roles without the superuser
+	ByRack        bool          `json:"byRack,omitzero"`
+	FilesWork     bool          `json:"filesWork,omitzero"` // a bundle that is created now works at once, and after the last pass
+	Next          []string      `json:"next,omitzero"`      // what the client does now: setLogins, one more setLogins, or createBundle
+	Proofs        []SecureProof `json:"proofs"`             // empty unless the state is done
+	Roles         []string      `json:"roles"`              // whose passwords the migration has set
+	RolesWritten  bool          `json:"rolesWritten"`       // setLogins has succeeded, and may be repeated
+	Stages        []SecureStage `json:"stages"`
+	Superuser     string        `json:"superuser,omitzero"` // the superuser whose password the operator holds
+	WholeRacks    bool          `json:"wholeRacks,omitzero"`
+	Windows       []string      `json:"windows,omitzero"` // nodes restart only then, UTC
 }
 
 type SecureProof struct {
@@ -4233,11 +4239,12 @@ type SecureProof struct {
 }
 
 type SecureStage struct {
-	Back     string `json:"back"` // how to undo it
-	Name     string `json:"name"`
-	Optional bool   `json:"optional,omitzero"` // a cluster counts as secured without it
-	State    string `json:"state"`             // (known values: pending, done, skipped)
-	Title    string `json:"title"`
+	Back        string `json:"back"` // how to undo it
+	Name        string `json:"name"`
+	Optional    bool   `json:"optional,omitzero"` // a cluster counts as secured without it
+	State       string `json:"state"`             // (known values: pending, done, skipped)
+	Title       string `json:"title"`
+	WritesRoles bool   `json:"writesRoles,omitzero"` // it needs setLogins
 }
 
 type SecureStart struct {

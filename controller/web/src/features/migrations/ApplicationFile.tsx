@@ -15,7 +15,7 @@ const idOf = (role: string) =>
     .replace(/^[._-]+|[._-]+$/g, '')
 
 /** After the first pass, gives an application of the run the file that works at once and after the last pass. */
-export function ApplicationFile({ migration: { cluster, secure, back } }: { migration: Schemas['Migration'] }) {
+export function ApplicationFile({ migration: { cluster, secure } }: { migration: Schemas['Migration'] }) {
   const navigate = useNavigate()
   const tenant = ancestor(cluster, 'tenants')
   const stateOf = (stage: string) => secure?.stages?.find(({ name }) => name === stage)?.state
@@ -24,8 +24,7 @@ export function ApplicationFile({ migration: { cluster, secure, back } }: { migr
   const bundles = useList(api.listBundles, tenant, { query: { cluster: lastId(cluster) }, whole: true, enabled }).data
   const hasFile = (role: string) =>
     bundles?.some(({ name, state }) => lastId(name) === bundleOf(role) && state === 'active')
-  // A bundle of a superuser with another name is refused.
-  const roles = secure?.roles?.filter((role) => role !== 'admin' && !hasFile(role)) ?? []
+  const roles = secure?.applications?.filter((role) => !hasFile(role)) ?? []
 
   async function create({ role = '', jmx }: Values) {
     const id = idOf(role)
@@ -54,7 +53,7 @@ export function ApplicationFile({ migration: { cluster, secure, back } }: { migr
       label="Give an application its file"
       confirmLabel="Get the file"
       description="It has the CA, a certificate, a login and each tool’s settings. It works at once, and after the last pass."
-      hidden={back || roles.length === 0 || stateOf('certificates') !== 'done'}
+      hidden={!secure?.filesWork || roles.length === 0}
       fields={[
         { key: 'role', label: 'Application', choices: roles, required: true },
         {

@@ -160,7 +160,7 @@ export function ReplaceLostPasswords({ cluster }: { cluster: string }) {
 }
 
 /** Only one person sends the passwords of a migration, so a colleague takes it over first. */
-export function TakeOver({ migration: { name, cluster, awaits, creator } }: { migration: Schemas['Migration'] }) {
+export function TakeOver({ migration: { name, cluster, secure, creator } }: { migration: Schemas['Migration'] }) {
   const { actor, subject } = useUser()
   return (
     <Action
@@ -169,7 +169,7 @@ export function TakeOver({ migration: { name, cluster, awaits, creator } }: { mi
       small
       label="Take over"
       description={`You set the passwords from now on, in place of ${actorName(creator)}.`}
-      hidden={!awaits?.some(({ code }) => code === 'passwords-needed') || [actor, subject].includes(creator)}
+      hidden={!secure?.next?.includes('send-passwords') || [actor, subject].includes(creator)}
       fields={[reasonField]}
       body={({ reason = '' }) => ({ reason })}
       command={() => ['cluster', 'secure', lastId(cluster)]}
@@ -190,19 +190,19 @@ function usePlan(cluster: string, enabled: boolean) {
 
 /** The browser makes the passwords, and the user saves them before the cluster gets them. CSM stores none. */
 export function Passwords({
-  migration: { name, cluster, secure, awaits, creator, state, back },
+  migration: { name, cluster, secure, creator },
 }: {
   migration: Schemas['Migration']
 }) {
   const { actor, subject } = useUser()
-  const needed = !!awaits?.some(({ code }) => code === 'passwords-needed')
+  const needed = !!secure?.next?.includes('send-passwords')
   const again = !!secure?.rolesWritten
   const fileName = `${lastId(cluster)}-passwords.json`
   const superuserStage = secure?.stages?.find(({ name }) => name === 'superuser')?.state
   const hadSuperuser = superuserStage === 'done' && !secure?.roles?.length // from before this migration
   const hasOwnSuperuser = useDatabase(cluster)?.hasSuperuser
   const withSuperuser = superuserStage !== 'skipped' && !hadSuperuser
-  const isOffered = (needed || again) && state === 'running' && !back && [actor, subject].includes(creator)
+  const isOffered = !!secure?.acceptsLogins && [actor, subject].includes(creator)
   const plan = usePlan(cluster, isOffered)
   const present = [...(secure?.roles ?? []), ...(plan?.roles ?? [])]
   const found = [...(plan?.applications ?? []), ...(plan?.agentApplications ?? [])].filter(
