@@ -11,7 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -54,7 +53,7 @@ func (f *Fleet) Claim(ctx context.Context, uid string, r *agentv1.ClaimMoveReque
 	out, err := state.ReplyAs[*clusterv1.ClaimMoveReply](f.propose(ctx, r.Node, record.AgentActor(uid, r.Incarnation), "",
 		&clusterv1.ClaimMove{Claim: id, Uid: uid, Request: r, TtlMs: ttl.Milliseconds()}))
 	if err != nil {
-		return "", time.Time{}, wording.ClaimRefusals.Reword(err)
+		return "", time.Time{}, err
 	}
 	return out.Claim, state.Time(out.ExpiresMs), nil
 }

@@ -118,7 +118,7 @@ func TestWhatHoldsANode(t *testing.T) {
 	}{
 		"another member is down in one pair of eyes": {do: func(w *world, nodes map[string]*member, look uint64) {
 			down(nodes["n2"], 3)
-		}, want: "replica-down", text: "prod/n3 is down in the eyes of prod/n2"},
+		}, want: "replica-down", text: "prod/n3 is down according to prod/n2"},
 		"a member that no view of n2 holds": {do: func(w *world, nodes map[string]*member, look uint64) {
 			nodes["n2"].sees(2, 1, 2)
 		}, want: "member-unseen"},
@@ -137,7 +137,7 @@ func TestWhatHoldsANode(t *testing.T) {
 		}, want: "quorum-failed", text: "a range of prod/n2"},
 		"another node streams": {do: func(w *world, nodes map[string]*member, look uint64) {
 			nodes["n2"].tells(look, map[int]string{1: "", 3: ""}, "stream")
-		}, want: "busy", text: "prod/n2 is at work: stream of ks"},
+		}, want: "busy", text: "prod/n2 is busy: stream of ks"},
 		"one answer is older than the question": {do: func(w *world, nodes map[string]*member, look uint64) {},
 			need: func(look uint64) ring.Need { return ring.Need{Look: look + 1} }, want: "health-unknown"},
 		"answers of long ago": {do: func(w *world, nodes map[string]*member, look uint64) {}, need: func(uint64) ring.Need {
@@ -164,7 +164,7 @@ func TestWhatHoldsANode(t *testing.T) {
 				t.Fatalf("%v, want %s", why, c.want)
 			}
 			for _, r := range why {
-				if r.Code == c.want && strings.Contains(r.Text, c.text) {
+				if r.Code == c.want && strings.Contains(r.Cause.Message(), c.text) {
 					return
 				}
 			}

@@ -3638,6 +3638,61 @@ components:
         - limits
         - renewals
       type: object
+    Cause:
+      additionalProperties: false
+      properties:
+        advice:
+          description: the remedy that came with the detail
+          type: string
+        case:
+          description: the situation, if it changes the message or the remedy
+          type: string
+        client:
+          type: string
+        code:
+          description: tells apart the causes of one reason; a release may add some
+          examples:
+            - seen-down
+          type: string
+        count:
+          format: int64
+          type: integer
+        detail:
+          description: text from an agent, Cassandra, an operator or another check
+          type: string
+        except:
+          type: string
+        name:
+          description: the member, run, CA or file that it is about
+          type: string
+        node:
+          description: a node's full name, or the address of a member without an agent
+          type: string
+        of:
+          format: int64
+          type: integer
+        others:
+          description: the other nodes or resources that take part
+          type: string
+        port:
+          type: string
+        state:
+          description: of a run, or of a member in the ring
+          type: string
+        store:
+          type: string
+        time:
+          format: date-time
+          type: string
+        verb:
+          description: the operation that takes the exception
+          type: string
+        wayOn:
+          description: how the run can go on although the cause stays
+          type: string
+      required:
+        - code
+      type: object
     Certificate:
       additionalProperties: false
       properties:
@@ -7772,6 +7827,8 @@ components:
     HealthReason:
       additionalProperties: false
       properties:
+        cause:
+          $ref: '#/components/schemas/Cause'
         code:
           type: string
         text:
@@ -7779,6 +7836,7 @@ components:
       required:
         - code
         - text
+        - cause
       type: object
     Held:
       additionalProperties: false
@@ -15274,6 +15332,9 @@ components:
     Reason:
       additionalProperties: false
       properties:
+        cause:
+          $ref: '#/components/schemas/Cause'
+          description: message and remedy as codes with fields
         code:
           type: string
         except:

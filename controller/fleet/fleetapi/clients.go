@@ -64,7 +64,7 @@ func (s *api) healthRoutes() {
 			for _, m := range h.Members {
 				if why := weighed.Holds(m.Node); m.Node != "" && len(why) > 0 {
 					for i, x := range why {
-						why[i].Text = x.Shown.Or(x.Text)
+						why[i].Text = x.Cause.Message()
 					}
 					out.Held = append(out.Held, Held{m.Node, why})
 				}

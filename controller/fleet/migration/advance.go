@@ -3,10 +3,11 @@ package migration
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -40,10 +41,9 @@ func (r *run) advance(f facts) []Reason {
 
 	switch busy := r.restartReasons(f); {
 	case r.State == Paused:
-		return append([]Reason{{Code: Paused, Message: "paused: " + r.Note, Remedy: "`csm migration resume --reason ...`", NeedsPerson: true}}, busy...)
+		return append([]Reason{{Code: Paused, NeedsPerson: true, Cause: cause.Cause{Code: cause.MigrationPaused, Detail: r.Note}}}, busy...)
 	case r.State == Halted:
-		return append([]Reason{{Code: Halted, Message: "halted: " + r.Note, NeedsPerson: true,
-			Remedy: "correct the cause, then `csm migration resume --reason ...`; or `csm migration rollback --reason ...`"}}, busy...)
+		return append([]Reason{{Code: Halted, NeedsPerson: true, Cause: cause.Cause{Code: cause.MigrationHalted, Detail: r.Note}}}, busy...)
 	case r.freePlaces(f) <= 0:
 		r.awaitRestarts(f)
 		return busy
@@ -76,8 +76,8 @@ func (r *run) leavePass(f facts) []Reason {
 	}
 
 	if r.rolesDue() {
-		waits := []Reason{r.passwordsNeeded("to write the roles")}
-		if down := f.downReasons("the repair of system_auth needs each node"); len(down) > 0 && r.Secure.runs(StageReplication) {
+		waits := []Reason{passwordsNeeded(cause.PasswordsForRoles)}
+		if down := f.downReasons(cause.NeededForRepair); len(down) > 0 && r.Secure.runs(StageReplication) {
 			waits = down
 		}
 		if f.isOutsideWindow() {
@@ -206,12 +206,11 @@ func (r *run) restartingMembers(f facts) (out []*member) {
 func (r *run) restartReasons(f facts) (out []Reason) {
 	for _, m := range r.restartingMembers(f) {
 		n := f.node(m.node)
-		detail, remedy := n.Migration.GetDetail(), ""
+		why := cause.Cause{Code: cause.Restarting, Detail: n.Migration.GetDetail()}
 		if !n.Connected {
-			detail, remedy = "its agent is not connected", agentAwayRemedy(m.node)
+			why = cause.Cause{Code: cause.RestartUnseen}
 		}
-		out = append(out, Reason{Code: "restarting", Node: m.node, Remedy: remedy,
-			Message: strings.TrimSuffix(resource.Last(m.node)+" restarts: "+detail, ": ")})
+		out = append(out, rollout.NodeReason("restarting", m.node, why))
 	}
 	return out
 }

@@ -2,14 +2,15 @@ package migration
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/release"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -19,14 +20,10 @@ import (
 // safeLoginsRelease is the first release in which a role cannot map its certificate to a superuser (CVE-2026-27314).
 var safeLoginsRelease = release.Release{Major: 5, Patch: 7}
 
-func nodeBlocker(node, code, message, remedy string) Reason {
-	return Reason{Code: code, Node: node, Message: resource.Last(node) + ": " + message, Remedy: remedy}
-}
-
 // startBlockers returns why a migration cannot start.
 func (d *draft) startBlockers() []Reason {
 	if len(d.nodes) == 0 {
-		return []Reason{{Code: "no-nodes", Message: "no agent has joined the cluster", Remedy: "see `csm cluster join-command`"}}
+		return []Reason{{Code: "no-nodes", Cause: cause.Cause{Code: cause.NoNodes}}}
 	}
 
 	out := slices.Clone(d.withoutAgent)
@@ -37,46 +34,44 @@ func (d *draft) startBlockers() []Reason {
 		}
 		if why := unfitReasons(n); why != nil {
 			if d.missing[m.node] == agentAway && canCatchUp(n) {
-				why[0].Remedy = "if its Cassandra is down too, run `csm cluster health " + resource.Last(d.Spec.Cluster) +
-					" --ask`, and plan again. Otherwise " + why[0].Remedy
+				why[0].Cause.Case = cause.MayBeDown
 			}
 			out = append(out, why...)
 		} else if why := d.weakeningReasons(d.facts, m); why != nil {
 			out = append(out, why...)
-		} else if message, remedy := whyUnsuited(d.Spec, n, m.Weakened); message != "" {
-			out = append(out, nodeBlocker(m.node, "node-problem", message, remedy))
+		} else if why := whyUnsuited(d.Spec, n, m.Weakened); why != nil {
+			out = append(out, rollout.NodeReason("node-problem", m.node, *why))
 		}
 	}
 	if why := d.foreseeRacks(d.facts).whyNarrow; d.Spec.ByRack && why != "" {
-		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + why, Remedy: d.rackRemedy()})
+		out = append(out, Reason{Code: "rack-unsafe", Cause: d.whyNoRacks(why)})
 	}
 
 	if len(out) > 0 || d.Secure == nil {
 		return out
 	}
 	for _, m := range d.members {
-		if code, message, remedy := d.whyNoStages(m); code != "" {
-			out = append(out, nodeBlocker(m.node, code, message, remedy))
+		if code, why := d.whyNoStages(m); code != "" {
+			out = append(out, rollout.NodeReason(code, m.node, why))
 		}
 	}
 	return out
 }
 
-// rackRemedy tells racks that are unsafe from keyspaces that no agent has read.
-func (d *draft) rackRemedy() string {
-	const leaveOut = "leave out --by-rack and --whole-racks"
-	ask := "run `csm cluster health " + resource.Last(d.Spec.Cluster) + " --ask`"
+// whyNoRacks tells racks that are unsafe from keyspaces that no agent has read.
+func (d *draft) whyNoRacks(detail string) cause.Cause {
+	why := cause.Cause{Code: cause.RackUnsafe, Detail: detail}
 
 	switch {
 	case !d.picture.LacksKeyspaces(), !d.picture.HasThreeRacks(move.Placed(d.nodes)):
-		return leaveOut + ". They need three racks, and NetworkTopologyStrategy for each keyspace with several replicas"
 	case !d.hasLogins:
-		return ask + " and correct what it names, or " + leaveOut
+		why.Case = cause.KeyspacesUnread
 	case d.Secure != nil && d.needsRelays():
-		remedy := cmp.Or(d.whyNoRelays(d.facts), "remove cql.off from each agent.yaml")
-		return "the agents need a login for that. So that CSM gives them one first, " + remedy + "; or " + leaveOut
+		why.Case, why.Advice = cause.AgentsNeedRelay, cmp.Or(d.whyNoRelays(d.facts), "remove cql.off from each agent.yaml")
+	default:
+		why.Case = cause.AgentsNeedLogin
 	}
-	return "the agents need a login for that, from `csm cluster secure` or, with TLS, `csm db connect`; then " + ask + ". Or " + leaveOut
+	return why
 }
 
 // canCatchUp reports whether the agent of a node that is down has reported a file that it can take through the passes.
@@ -89,46 +84,45 @@ func canCatchUp(n *move.Standing) bool {
 	return n.Agent == record.Active && n.Mode == "manage" && n.Migration.Problem == ""
 }
 
-// whyUnsuited says why a healthy node cannot start towards the goal. message is empty if it can.
-func whyUnsuited(s Spec, n *move.Standing, weakened bool) (message, remedy string) {
+// whyUnsuited says why a healthy node cannot start towards the goal. It returns nil if it can.
+func whyUnsuited(s Spec, n *move.Standing, weakened bool) *cause.Cause {
 	version, known := release.Parse(n.Version)
 	switch file := fileSettings(n); {
 	case n.Version == "" && runningSettings(n) == nil:
-		return "its agent cannot see the Cassandra process", "run the agent as Cassandra's user, in its process namespace"
+		return &cause.Cause{Code: cause.ProcessUnseen}
 	case s.Goal == Restart || weakened:
 	case !tlschange.Same(file, runningSettings(n)):
-		return "cassandra.yaml was changed after Cassandra started, so a restart may do more than the plan shows",
-			"check the file, then restart the node; `csm migration plan --goal restart` does it for the ring"
+		return &cause.Cause{Code: cause.EditedSinceStart}
 	case s.Goal != Logins || file.Authenticator == tlschange.Certificates:
 	case !known || version.Before(safeLoginsRelease):
-		return "logins by certificate need Cassandra " + safeLoginsRelease.String() + " or later", "upgrade it, or use --goal mutual-tls"
+		return &cause.Cause{Code: cause.TooOldForLogins, Name: safeLoginsRelease.String()}
 	case file.Authenticator != tlschange.Passwords:
-		return "logins by certificate start from " + tlschange.Passwords, "turn on passwords and create the roles first"
+		return &cause.Cause{Code: cause.NeedsPasswords, Name: tlschange.Passwords}
 	}
-	return "", ""
+	return nil
 }
 
 // whyNoStages says why a healthy node cannot go through the chosen stages. code is empty if it can.
-func (d *draft) whyNoStages(m *member) (code, message, remedy string) {
+func (d *draft) whyNoStages(m *member) (code string, _ cause.Cause) {
 	n, roleStages := d.node(m.node), d.roleStages()
-	skip := "leave out the stages that write roles: --skip " + strings.Join(roleStages, ",")
+	skip := strings.Join(roleStages, ",")
 	version, known := release.Parse(n.Version)
 	needsOurs := !slices.Contains(d.Spec.Skip, StageCertificates) && (len(d.required) == 0 || d.changesSettings())
 
 	switch file := fileSettings(n); {
 	case !file.Access.Known():
-		return "agent", "its agent has not reported the authorizer", "see `csm node get " + resource.Short(m.node) + "`"
+		return "agent", cause.Cause{Code: cause.AuthorizerUnreported}
 	case !m.Weakened && !d.isDown(m.node) && !runningSettings(n).Access.Known():
-		return "node-problem", "its running authorizer is unknown", "restart the node"
+		return "node-problem", cause.Cause{Code: cause.AuthorizerUnknown}
 	case servesOtherCA(*n) && needsOurs:
-		return "not-adopted", "it has a certificate of another CA", "run `csm cluster adopt " + resource.Last(d.Spec.Cluster) + "` first"
+		return "not-adopted", cause.Cause{Code: cause.NotAdopted}
 	case len(roleStages) == 0:
 	case file.HasLogins() && file.Authenticator != tlschange.Passwords:
-		return "other-authenticator", "CSM cannot write the roles of " + file.Authenticator, skip
+		return "other-authenticator", cause.Cause{Code: cause.OtherAuthenticator, Name: file.Authenticator, Others: skip}
 	case known && version.Before(release.Release{Major: 4, Minor: 1}):
-		return "node-problem", "CSM writes roles only on Cassandra 4.1 or later", "upgrade it, or " + skip
+		return "node-problem", cause.Cause{Code: cause.TooOldForRoles, Others: skip}
 	}
-	return "", "", ""
+	return "", cause.Cause{}
 }
 
 // unlistedClients holds the plan of the goal Secure while an agent has yet to list its clients for the first time.
@@ -144,7 +138,7 @@ func (d *draft) unlistedClients() []Reason {
 // proposes.
 func (d *draft) laterBlockers() (out []Reason) {
 	for _, node := range d.unseen { // their settings may have changed since the backup
-		out = append(out, nodeBlocker(node, "agent", "its agent has not connected since the restore", "wait for it, or restart csm-agent on the node"))
+		out = append(out, rollout.NodeReason("agent", node, cause.Cause{Code: cause.NotSinceBackup}))
 	}
 	if len(out) > 0 || d.isLive() {
 		return out
@@ -163,7 +157,7 @@ func (d *draft) laterBlockers() (out []Reason) {
 	out = d.sharedStore()
 	for _, n := range d.reported {
 		if addresses, command := n.LackingAddresses(); addresses != "" {
-			out = append(out, nodeBlocker(n.Name, "names-required", "its certificate would lack addresses from cassandra.yaml: "+addresses, "run `"+command+"`"))
+			out = append(out, rollout.NodeReason("names-required", n.Name, cause.Cause{Code: cause.LacksAddresses, Detail: addresses, Advice: command}))
 		}
 
 		out = slices.Concat(out, findings(n, "migration-blocker"), findings(n, "address-changes"))
@@ -178,8 +172,7 @@ func (d *draft) laterBlockers() (out []Reason) {
 func (d *draft) newerProtocolOnly() (out []Reason) {
 	for _, n := range d.reported {
 		if d.Spec.Goal == Secure && len(findings(n, "cql-newer-only")) > 0 {
-			out = append(out, nodeBlocker(n.Name, "node-problem", "it refuses version 4 of the CQL protocol, which CSM speaks",
-				"set native_transport_allow_older_protocols: true in cassandra.yaml, and restart Cassandra"))
+			out = append(out, rollout.NodeReason("node-problem", n.Name, cause.Cause{Code: cause.NewerProtocolOnly}))
 		}
 	}
 	return out
@@ -191,8 +184,7 @@ func (d *draft) sharedStore() []Reason {
 		return nil
 	}
 
-	return []Reason{{Code: "cql-store-shared", Remedy: "run `csm cluster secure " + resource.Last(d.Spec.Cluster) + "` with the stage nodes-only",
-		Message: "without the stage nodes-only both ports share a keystore, so clients would get certificates of CSM, not of " + resource.Last(d.signer)}}
+	return []Reason{{Code: "cql-store-shared", Cause: cause.Cause{Code: cause.PortsShareStore, Name: resource.Last(d.signer)}}}
 }
 
 func isPlaintext(n move.Standing) bool {
@@ -204,7 +196,7 @@ func isPlaintext(n move.Standing) bool {
 func findings(n hostnames.Node, code string) (out []Reason) {
 	for _, f := range n.Instance.Findings {
 		if f.Code == code && n.Instance.Migration.GetProblem() == "" {
-			out = append(out, nodeBlocker(n.Name, "node-problem", f.Message, f.Remedy))
+			out = append(out, rollout.NodeReason("node-problem", n.Name, cause.Cause{Code: cause.NodeProblem, Detail: f.Message, Advice: f.Remedy}))
 		}
 	}
 	return out
@@ -218,11 +210,7 @@ func keyConflicts(nodes []hostnames.Node) (out []Reason) {
 	})
 	for _, n := range nodes {
 		if other >= 0 && n.Instance.Internode.GetRsaOnly() && n.Instance.Internode.Mode != "all" {
-			out = append(out, Reason{Code: "peer-needs-rsa", Node: n.Name,
-				Message: fmt.Sprintf("encrypting the links would cut off %s: its cipher_suites need peers with RSA keys, "+
-					"and %s gets an elliptic-curve key",
-					resource.Last(n.Name), resource.Last(nodes[other].Name)),
-				Remedy: "use the same cipher_suites in server_encryption_options on all nodes, or remove the option"})
+			out = append(out, rollout.NodeReason("peer-needs-rsa", n.Name, cause.Cause{Code: cause.PeerNeedsRSA, Others: resource.Last(nodes[other].Name)}))
 		}
 	}
 	return out

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -38,10 +38,7 @@ func (s step) briefClients() (out []Reason) {
 		}
 
 		out = append(out, Reason{Code: "brief-client", Since: c.Last, Except: c.Address, NeedsPerson: true,
-			Message: fmt.Sprintf("client %s connected briefly to %s; only Cassandra's history shows it, without user or TLS",
-				c.Address, resource.Last(c.Node)),
-			Remedy: fmt.Sprintf("check that each job at that address can %s. Then confirm it: `csm migration resume --allow-client %s --reason ...`",
-				s.needsOfUnknown(s.impact), c.Address)})
+			Cause: cause.Cause{Code: cause.BriefClient, Node: c.Node, Client: c.Address, Except: c.Address, Advice: s.needsOfUnknown(s.impact)}})
 	}
 	return out
 }
@@ -56,15 +53,12 @@ func (s step) readsHistory() bool {
 	return cutsOff || s.watch.period > 0
 }
 
-// describeHistoryGap continues the message of a quiet period.
-func (s step) describeHistoryGap() string {
+// historyGap says why the watch may have missed a brief client, or returns "".
+func (s step) historyGap() string {
 	if !s.readsHistory() {
 		return ""
 	}
-	if gap := s.clients().HistoryGap(time.UnixMilli(s.Watched)); gap != "" {
-		return "; " + incompleteHistory + gap
-	}
-	return ""
+	return s.clients().HistoryGap(time.UnixMilli(s.Watched))
 }
 
 const incompleteHistory = "CSM can miss a brief client, because Cassandra's history of clients is incomplete: "

@@ -8,17 +8,15 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/canary"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 const (
 	// allClients in run.Allowed turns off the check for clients.
 	allClients = "all"
-
-	givePassword = "give it a role and a password (--app), and restart it"
 )
 
 // A clientImpact says which kinds of client a step may cut off. tls has the remedy, or is empty.
@@ -80,37 +78,36 @@ func (s step) refusedClients() (out []Reason) {
 		return nil
 	}
 
-	toTLS := "move it to TLS, or close it"
+	plaintext := cause.PlaintextClient
 	if s.impact.certificate {
-		toTLS = "move it to TLS with a certificate, or close it"
+		plaintext = cause.NeedsCertificate
 	}
 
 	for _, c := range s.recentClients(s.clients(), s.consent()) {
 		if c.TLS == "" && s.impact.plaintext {
-			out = append(out, clientReason(c, "plaintext-client", "connects in plaintext", toTLS+s.offerNoCertificates()))
+			out = append(out, clientReason(c, "plaintext-client", s.offerNoCertificates(cause.Cause{Code: plaintext})))
 		} else if c.TLS != "" && s.impact.tls != "" {
-			out = append(out, clientReason(c, "tls-client", "connects with TLS", s.impact.tls+s.offerNoCertificates()))
+			out = append(out, clientReason(c, "tls-client", s.offerNoCertificates(cause.Cause{Code: cause.TLSClient, Advice: s.impact.tls})))
 		}
 	}
 	return out
 }
 
 // offerNoCertificates names the other goal. Within a pass, an abort would leave edited files behind.
-func (s step) offerNoCertificates() string {
+func (s step) offerNoCertificates(why cause.Cause) cause.Cause {
 	if s.Secure == nil || s.Back {
-		return ""
+		return why
 	}
 	if s.at != beforePass || !s.impact.certificate {
-		return ""
+		return why
 	}
 
 	if slices.Contains(s.Spec.Add, StageClientCertificates) {
-		return ". If it cannot show a certificate, run `csm migration abort --reason ...`, and leave out --add " + StageClientCertificates
+		why.Case = cause.CertificatesAdded
+		return why
 	}
-
-	cluster := resource.Last(s.Spec.Cluster)
-	again := "`csm cluster secure " + cluster + " --skip " + strings.Join(append(slices.Clone(s.Spec.Skip), StageClientCertificates), ",") + "`"
-	return ". If it cannot show a certificate, run `csm migration abort --reason ...`, and then " + again + " with your other flags"
+	why.Case, why.Others = cause.CertificatesByDefault, strings.Join(append(slices.Clone(s.Spec.Skip), StageClientCertificates), ",")
+	return why
 }
 
 // jmxUsers holds the last pass for remote users of JMX. --add jmx is the consent to cut them off.
@@ -129,8 +126,7 @@ func (s step) jmxUsers() (out []Reason) {
 		for _, client := range s.node(m.node).Migration.GetDoors().GetJmxClients() {
 			if !covers(s.consent(), client) {
 				out = append(out, Reason{Code: "jmx-client", Node: m.node, Except: client, NeedsPerson: true,
-					Message: client + " uses the JMX port of " + resource.Last(m.node) + ", which is about to become local",
-					Remedy:  orAllow("abort, and begin again with --add jmx-login (docs/guides/doors.md#jmx)", client)})
+					Cause: cause.Cause{Code: cause.JMXClient, Node: m.node, Client: client, WayOn: cause.AllowClient, Except: client}})
 			}
 		}
 	}
@@ -169,8 +165,7 @@ func (s step) rolesWithoutRights() (out []Reason) {
 		isBundle := strings.HasPrefix(c.User, bundle.RolePrefix) // it has the rights of its application
 		hasRights := isBundle || slices.Contains(s.Secure.Covered, c.User)
 		if canary.IsLoggedIn(c) && !hasRights {
-			out = append(out, clientReason(c, "role-without-rights", "has a new role, which may have no permissions",
-				"run "+s.secureCommand()+" again, which grants them; if the cluster had no logins, add --app with its name"))
+			out = append(out, clientReason(c, "role-without-rights", cause.Cause{Code: cause.RoleWithoutRights}))
 		}
 	}
 	return out
@@ -200,14 +195,12 @@ func (s step) suspectsIn(d canary.Datacenter) (out []Reason) {
 	for _, x := range d.Suspects(s.recentClients(s.clients(), s.Allowed), s.quietSince()) {
 		switch {
 		case len(d.Canaries) == 0:
-			out = append(out, clientReason(x.Client, "client-unproved",
-				"uses only "+resource.Last(d.Next)+", so no canary can show that it has a password", givePassword+"; then allow it"))
+			out = append(out, clientReason(x.Client, "client-unproved", cause.Cause{Code: cause.UsesOneNode, Node: d.Next}))
 		case x.LoggedIn == 0:
-			out = append(out, clientReason(x.Client, "client-avoids-canary", "avoids "+resource.Last(d.Canaries[0])+", which asks for a login", givePassword))
+			out = append(out, clientReason(x.Client, "client-avoids-canary", cause.Cause{Code: cause.AvoidsCanary, Node: d.Canaries[0]}))
 		default:
 			out = append(out, clientReason(x.Client, "client-avoids-canary",
-				fmt.Sprintf("has %d connections without a login and only %d to %s, so a second program at that address may have no password",
-					x.Open, x.LoggedIn, resource.Last(d.Canaries[0])), givePassword))
+				cause.Cause{Code: cause.SecondClient, Node: d.Canaries[0], Count: int(x.Open), Of: int(x.LoggedIn)}))
 		}
 	}
 	return out
@@ -222,8 +215,7 @@ func (s step) unconfirmedClients() (out []Reason) {
 	for _, c := range s.recentClients(s.clients(), s.Allowed) {
 		usesPods := slices.ContainsFunc(c.Nodes, s.isPod) // a canary tests the others
 		if usesPods && !canary.IsLoggedIn(c) {
-			out = append(out, clientReason(c, "client-unproved", "may have no password, and pods have no canary that could show it",
-				givePassword+"; then allow it"))
+			out = append(out, clientReason(c, "client-unproved", cause.Cause{Code: cause.UsesPods}))
 		}
 	}
 	return out
@@ -246,15 +238,13 @@ func (s step) defaultRoleUsers() (out []Reason) {
 
 	for _, c := range s.recentClients(s.clients(), s.Allowed) {
 		if c.User == tlschange.DefaultRole {
-			out = append(out, clientReason(c, code, "logs in with the role that is to be retired", "give it a role of its own (--app)"))
+			out = append(out, clientReason(c, code, cause.Cause{Code: cause.UsesDefaultRole}))
 		}
 	}
 
 	for _, n := range s.nodes {
 		if n.Migration.GetLinks().GetUsesDefaultRole() {
-			out = append(out, Reason{Code: code, Node: n.Node, NeedsPerson: true,
-				Message: "the agent of " + resource.Last(n.Node) + " logs in as cassandra",
-				Remedy:  "remove cql.username and cql.password from its agent.yaml, and restart the agent"})
+			out = append(out, Reason{Code: code, Node: n.Node, NeedsPerson: true, Cause: cause.Cause{Code: cause.AgentUsesDefaultRole, Node: n.Node}})
 		}
 	}
 	return out
@@ -279,11 +269,8 @@ func (r *run) recentClients(seen ring.SeenClients, allowed []string) (out []ring
 
 func driverOf(c ring.Client) string { return strings.TrimSpace(c.Driver + " " + c.DriverVersion) }
 
-func clientReason(c ring.Client, code, does, remedy string) Reason {
-	return Reason{Code: code, Since: c.First, Except: c.Address, NeedsPerson: true, Remedy: orAllow(remedy, c.Address),
-		Message: fmt.Sprintf("client %s (user %q, driver %q) %s", c.Address, c.User, driverOf(c), does)}
-}
-
-func orAllow(remedy, client string) string {
-	return remedy + ". To go on regardless: `csm migration resume --allow-client " + client + " --reason ...`"
+func clientReason(c ring.Client, code string, why cause.Cause) Reason {
+	why.Client = fmt.Sprintf("%s (user %q, driver %q)", c.Address, c.User, driverOf(c))
+	why.WayOn, why.Except = cause.AllowClient, c.Address
+	return Reason{Code: code, Since: c.First, Except: c.Address, NeedsPerson: true, Cause: why}
 }

@@ -3,6 +3,7 @@ package migration
 import (
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -180,11 +181,11 @@ func (r *run) mayLeaveBehind(f facts) bool {
 }
 
 // downReasons names the nodes that are down, for a step that needs each node.
-func (f facts) downReasons(purpose string) (out []Reason) {
+func (f facts) downReasons(purpose cause.Code) (out []Reason) {
 	for i := range f.nodes {
 		if n := &f.nodes[i]; f.isDown(n.Node) {
 			x := unfitReasons(n)[0]
-			x.Message += "; " + purpose
+			x.Cause.Case = purpose
 			out = append(out, x)
 		}
 	}

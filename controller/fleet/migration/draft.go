@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
@@ -155,8 +156,7 @@ func (d *draft) resolve(s Spec) {
 	if at := slices.IndexFunc(d.history, (*run).isLive); at >= 0 {
 		d.run = d.history[at]
 		d.followMembership(d.facts)
-		d.blockers = []Reason{{Code: "migration-runs", Remedy: "see `csm migration status`",
-			Message: fmt.Sprintf("this is the plan of %s, which is %s", resource.Last(d.name), d.State)}}
+		d.blockers = []Reason{{Code: "migration-runs", Cause: cause.Cause{Code: cause.MigrationRuns, Name: resource.Last(d.name), State: d.State}}}
 		return
 	}
 

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -71,7 +73,7 @@ func (d *draft) missingHostNames() (out []Reason) {
 	missing := hostnames.Find(d.reported)
 	for _, m := range missing {
 		if m.Dialled && m.Refusal != "" {
-			out = append(out, nodeBlocker(m.Node.Name, "node-problem", "Cassandra would verify a host name that CSM does not certify: "+m.Refusal, m.Remedy()))
+			out = append(out, rollout.NodeReason("node-problem", m.Node.Name, cause.Cause{Code: cause.HostNameRefused, Detail: m.Refusal, Advice: m.Remedy()}))
 		}
 	}
 
@@ -86,8 +88,8 @@ func (d *draft) missingHostNames() (out []Reason) {
 		if n.Instance.GetInternode().GetEnabled() && !n.Instance.GetInternode().GetEndpointVerification() { // readiness does not list them then
 			command = n.Command(nodenames.Names{DNS: names})
 		}
-		message := "its certificate would lack host names that Cassandra verifies: " + strings.Join(names, ", ")
-		out = append(out, nodeBlocker(n.Name, "host-names-required", message, "run `"+command+"`"))
+		why := cause.Cause{Code: cause.LacksHostNames, Detail: strings.Join(names, ", "), Advice: command}
+		out = append(out, rollout.NodeReason("host-names-required", n.Name, why))
 	}
 	return out
 }

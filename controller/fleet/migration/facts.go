@@ -9,13 +9,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -97,7 +97,7 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 	if f.health, err = ring.Health(ctx, q, s.Cluster); err != nil {
 		return f, err
 	}
-	f.nameMembers(s.Cluster)
+	f.nameMembers()
 	f.noteMissing()
 	return f, nil
 }
@@ -118,15 +118,13 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 	for i := range f.rolloutGates {
 		switch r := &f.rolloutGates[i]; r.Code {
 		case "other-moves":
-			r.Message = resource.Short(r.Node) + " is on the move"
-			r.Shown.Code = wording.Changing
+			r.Cause.Code, r.Cause.Case = cause.Changing, cause.OneByOne
 		case "other-unproved":
-			r.Message = resource.Short(r.Node) + " has moved and is not proved"
-			r.Shown.Code = wording.Unverified
+			r.Cause.Code = cause.Unverified
 		case memberDown:
-			r.Remedy = "start it; if it is gone for good, run `nodetool removenode`"
+			r.Cause.Case = cause.MemberMayBeGone
 			if r.Node != "" {
-				r.Remedy += " and `csm node remove " + resource.Short(r.Node) + " --reason ...`"
+				r.Cause.Case = cause.NodeMayBeGone
 			}
 		}
 	}
@@ -143,7 +141,7 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 	return err
 }
 
-func (f *facts) nameMembers(cluster string) {
+func (f *facts) nameMembers() {
 	f.names = map[string]string{}
 
 	// A node is matched with its member by the host ID, which its agent reads over JMX.
@@ -155,13 +153,10 @@ func (f *facts) nameMembers(cluster string) {
 		if f.node(m.Node) != nil && m.Address != "" {
 			f.names[m.Address] = strings.TrimPrefix(f.names[m.Address]+" or "+resource.Last(m.Node), " or ")
 		} else if m.Address != "" && unmatched >= 0 {
-			id := resource.Last(f.health.Members[unmatched].Node)
 			f.withoutAgent = append(f.withoutAgent, Reason{Code: "no-agent",
-				Message: fmt.Sprintf("the ring member %s may be %s, whose agent has not listed the ring", m.Address, id),
-				Remedy:  fmt.Sprintf("check the jmx settings in agent.yaml of %s; its log has the cause", id)})
+				Cause: cause.Cause{Code: cause.Unmatched, Name: m.Address, Node: f.health.Members[unmatched].Node}})
 		} else if m.Address != "" {
-			f.withoutAgent = append(f.withoutAgent, Reason{Code: "no-agent", Message: "the ring member " + m.Address + " has no agent",
-				Remedy: fmt.Sprintf("enrol it: `csm cluster join-command %s/NODE --ip %s`", resource.Last(cluster), m.Address)})
+			f.withoutAgent = append(f.withoutAgent, Reason{Code: "no-agent", Cause: cause.Cause{Code: cause.AgentLacking, Node: m.Address}})
 		}
 	}
 }

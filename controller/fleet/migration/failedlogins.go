@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -107,9 +108,8 @@ func (s step) wrongPasswords() (out []Reason) {
 			role = fmt.Sprintf(" for the role %q", l.Role)
 		}
 		out = append(out, Reason{Code: "wrong-password", Since: state.Time(l.First), Except: l.Address, NeedsPerson: true,
-			Message: fmt.Sprintf("client %s has sent %s a wrong password%s, last at %s", l.Address, resource.Last(l.Node), role,
-				state.Time(l.Last).UTC().Format("2 Jan 15:04 UTC")),
-			Remedy: orAllow("correct its password and restart it; the wait ends one quiet period after its last failure", l.Address)})
+			Cause: cause.Cause{Code: cause.WrongPassword, Node: l.Node, Client: l.Address, Detail: role, Time: state.Time(l.Last),
+				WayOn: cause.AllowClient, Except: l.Address}})
 	}
 	return out
 }

@@ -1,12 +1,12 @@
 package migration
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -46,7 +46,7 @@ func (r *run) finishSecuring(f facts) []Reason {
 		if waits := r.stepOf(f, beforeRetire, nil).try(); len(waits) > 0 {
 			return waits
 		}
-		return []Reason{r.passwordsNeeded("to check that you can log in as a superuser")}
+		return []Reason{passwordsNeeded(cause.PasswordsForCheck)}
 	}
 
 	if !s.Proving {
@@ -82,10 +82,7 @@ func (r *run) missingRefusals(f facts) (out []Reason) {
 			at := slices.IndexFunc(results, func(a *agentv1.AccessAttempt) bool { return a.Name == name })
 			switch {
 			case at >= 0 && !results[at].Refused:
-				out = append(out, Reason{Code: "not-refused", Node: n.Node,
-					Message: fmt.Sprintf("%s has not refused %s (%s)", resource.Last(n.Node), attemptTitles[name], results[at].Detail),
-					Remedy: "the agent tries again; Cassandra may cache a login for credentials_validity. " +
-						"If this lasts, run `csm migration abort --reason ...`, then " + r.secureCommand()})
+				out = append(out, rollout.NodeReason("not-refused", n.Node, cause.Cause{Code: cause.NotRefused, Name: attemptTitles[name], Detail: results[at].Detail}))
 			case at < 0 || n.Migration.Links.Look < r.Look || !r.hasRecentRequest(f):
 				if !slices.Contains(out, checkingReason) {
 					out = append(out, checkingReason)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 )
 
@@ -57,7 +58,7 @@ func (r *run) isRequestDue(f facts, reasons []Reason, asked int64, interval time
 	return helps && age >= pause
 }
 
-var checkingReason = Reason{Code: "checking", Message: "waiting for the agents to check the ring"}
+var checkingReason = Reason{Code: "checking", Cause: cause.Cause{Code: cause.Checking}}
 
 func (f facts) isOutsideWindow() bool { return len(f.window) > 0 }
 

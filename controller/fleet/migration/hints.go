@@ -1,9 +1,9 @@
 package migration
 
 import (
-	"fmt"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -30,7 +30,5 @@ func (s step) pendingHints() []Reason {
 		return nil
 	}
 
-	return []Reason{{Code: "hints", Node: node, Until: until.UTC(),
-		Message: fmt.Sprintf("%s has yet to deliver its hints to %s", resource.Last(keeper), receiver),
-		Remedy:  "the next rack restarts after this wait regardless. To give the hints more time, run `csm migration pause --reason ...`"}}
+	return []Reason{{Code: "hints", Node: node, Until: until.UTC(), Cause: cause.Cause{Code: cause.HintsPending, Node: keeper, Others: receiver}}}
 }

@@ -1,11 +1,12 @@
 package migration
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -31,55 +32,50 @@ func (s step) failedHandshakes() (out []Reason) {
 	if !s.needsHandshakes() {
 		return nil
 	}
-	if down := s.downReasons("each pair of nodes must try a handshake before this pass"); len(down) > 0 {
+	if down := s.downReasons(cause.NeededForHandshake); len(down) > 0 {
 		return down
 	}
 
 	for _, n := range s.nodes {
-		switch c, name := n.Migration.GetLinks(), resource.Last(n.Node); {
+		switch c := n.Migration.GetLinks(); {
 		case c.GetHandshakeError() != "":
-			out = append(out, Reason{Code: "handshake-failed", Node: n.Node,
-				Message: fmt.Sprintf("%s failed a mutual handshake with %s: %s", name, s.describePeer(c.HandshakePeer), c.HandshakeError),
-				Remedy:  handshakeRemedy(c)})
+			out = append(out, rollout.NodeReason("handshake-failed", n.Node, s.whyNoHandshake(c)))
 		case c.GetHandshakePeer() == "" && len(s.nodes) > 1:
-			out = append(out, Reason{Code: "handshake-missing", Node: n.Node, Message: name + " has not reported its handshakes with the other nodes yet"})
+			out = append(out, rollout.NodeReason("handshake-missing", n.Node, cause.Cause{Code: cause.HandshakeMissing}))
 		}
 	}
 	return out
 }
 
-func handshakeRemedy(c *agentv1.LinkCheck) string {
+func (s step) whyNoHandshake(c *agentv1.LinkCheck) cause.Cause {
+	why := cause.Cause{Code: cause.HandshakeFailed, Others: s.describePeer(c.HandshakePeer), Detail: c.HandshakeError}
 	if c.HandshakeUnanswered || strings.HasPrefix(c.HandshakeError, "dial tcp ") { // a stored report may have only the text
-		return "check that the peer runs, and that no firewall or missing route closes its internode port; the agent tries again"
+		why.Case = cause.PeerSilent
 	}
-	return "give both nodes the same cipher_suites and accepted_protocols, and compare their stores with `csm-agent doctor`; " +
-		"after an edit, `csm migration resume --restart NODE --reason ...`"
+	return why
 }
 
 // unknownLinks names the nodes that cannot tell whether the links that they have accepted are encrypted.
 func (s step) unknownLinks() (out []Reason) {
-	const logHelp = "set log_file in agent.yaml to Cassandra's system.log, with org.apache.cassandra.net at level INFO"
 	if !s.needsEncryptedLinks() {
 		return nil
 	}
 
 	for _, n := range s.nodes {
-		c, name, x := n.Migration.GetLinks(), resource.Last(n.Node), Reason{Code: "links-unknown", Node: n.Node}
+		c, why := n.Migration.GetLinks(), cause.Cause{}
 		switch {
 		case s.isDown(n.Node): // it has no link
 			continue
 		case c.GetUnseen() != "":
-			x.Message, x.Remedy = name+" cannot check its links: "+c.Unseen, logHelp
+			why.Code, why.Detail = cause.LinksUnchecked, c.Unseen
 		case c.GetUnknown() > 0:
-			x.Message = fmt.Sprintf("the log of %s does not show whether its links from %s are encrypted", name, strings.Join(c.UnknownPeers, ", "))
-			x.Remedy = logHelp + "; if the log was rotated, " + s.redial(n.Node)
+			why.Code, why.Case, why.Others = cause.LinksUnlogged, s.redial(), strings.Join(c.UnknownPeers, ", ")
 		case c.GetEncrypted()+c.GetPlaintext() == 0 && len(s.nodes) > 1:
-			x.Message = name + " has reported no link from another node yet"
-			x.Remedy = "if this lasts and the nodes share a machine, move " + name + " off 127.0.0.1: its peers dial from that address"
+			why.Code = cause.NoLinks
 		default:
 			continue
 		}
-		out = append(out, x)
+		out = append(out, rollout.NodeReason("links-unknown", n.Node, why))
 	}
 	return out
 }
@@ -93,20 +89,18 @@ func (s step) plaintextLinks() (out []Reason) {
 	for _, m := range s.subjects {
 		for _, peer := range s.node(m.node).Migration.GetLinks().GetPlaintextPeers() {
 			if !m.Force && !s.isDown(m.node) {
-				out = append(out, Reason{Code: "plaintext-link", Node: m.node,
-					Message: fmt.Sprintf("the link from %s to %s is in plaintext", s.describePeer(peer), resource.Last(m.node)),
-					Remedy:  "find what cuts TLS handshakes between them; then " + s.redial(m.node)})
+				out = append(out, rollout.NodeReason("plaintext-link", m.node, cause.Cause{Code: cause.PlaintextLink, Case: s.redial(), Others: s.describePeer(peer)}))
 			}
 		}
 	}
 	return out
 }
 
-func (s step) redial(node string) string {
+func (s step) redial() cause.Code {
 	if s.at == beforePatch {
-		return "a restart of the pod " + resource.Last(node) + " makes its peers dial again"
+		return cause.RestartPod
 	}
-	return "`csm migration resume --restart " + resource.Last(node) + " --reason ...` makes its peers dial again"
+	return cause.RestartNode
 }
 
 // linkSettings returns the internode settings that a node runs with, or will start with. It returns nil if they are unknown.
@@ -149,7 +143,7 @@ func (s step) lostLinks() (out []Reason) {
 		for _, c := range changes {
 			if reason, lost := c.loses(&s.nodes[i]); lost {
 				if s.Spec.Goal == Restart && reason.Code == "peer-cut-off" {
-					reason.Remedy = "undo the edit of server_encryption_options; to change the links, use `csm migration plan`"
+					reason.Cause.Case = cause.LinksEdited
 				}
 				out = append(out, reason)
 				break
@@ -193,18 +187,14 @@ func (c linkChange) loses(peer *move.Standing) (_ Reason, lost bool) {
 	if i < 0 {
 		return Reason{}, false
 	}
-	name, peerName, theirs := resource.Last(c.nodes[i]), resource.Last(peer.Node), linkSettings(peer)
+	name, theirs := resource.Last(c.nodes[i]), linkSettings(peer)
 	if theirs == nil { // the gates of the way forward have tried the links themselves
 		stopsDialling, stopsAccepting := c.from.Mode == "all" && c.to.Mode != "all", c.from.AcceptsTLS() && !c.to.AcceptsTLS()
-		return Reason{Code: "peer-unknown", Node: peer.Node,
-			Message: fmt.Sprintf("%s could be cut off from %s, whose running TLS settings are unknown", name, peerName),
-			Remedy:  "start the agent of " + peerName + "; if it is connected, check cassandra.yaml and restart that node"}, stopsDialling || stopsAccepting
+		return rollout.NodeReason("peer-unknown", peer.Node, cause.Cause{Code: cause.PeerUnknown, Others: name}), stopsDialling || stopsAccepting
 	}
 	why, option := whyNoLink(c.to, *theirs)
 	already, _ := whyNoLink(c.from, *theirs)
 	mayBeLinked := already == "" || c.from.Mode == "" // its present settings may be unknown
-	return Reason{Code: "peer-cut-off", Node: peer.Node,
-		Message: fmt.Sprintf("%s would be cut off from %s, which %s", name, peerName, why),
-		Remedy:  fmt.Sprintf("set %s in server_encryption_options of %s, and restart it", option, peerName),
-	}, why != "" && mayBeLinked
+	return rollout.NodeReason("peer-cut-off", peer.Node, cause.Cause{Code: cause.PeerCutOff, Others: name, Detail: why, Advice: option}),
+		why != "" && mayBeLinked
 }

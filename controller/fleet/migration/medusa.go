@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Medusa connects briefly and from a node's own address, so no quiet period sees it. Its loss would show only at the next restore.
@@ -107,25 +107,22 @@ func (s step) stoppedBackups() (out []Reason) {
 			continue
 		}
 
-		if problem, remedy := s.whyBackupsStop(m, found); problem != "" {
+		if problem := s.whyBackupsStop(m, found); problem != "" {
 			needsPerson := !found.AgentServes || found.Problem != ""
 			out = append(out, Reason{Code: "backups-would-stop", Node: m.node, Except: medusa, NeedsPerson: needsPerson,
-				Message: "Medusa on " + resource.Last(m.node) + " " + problem, Remedy: orAllow(remedy, medusa)})
+				Cause: cause.Cause{Code: problem, Case: medusaCase(found), Node: m.node, Advice: found.Problem, WayOn: cause.AllowClient, Except: medusa}})
 		}
 	}
 	return out
 }
 
-// whyBackupsStop returns an empty problem if the member's Medusa has what the step demands.
-func (s step) whyBackupsStop(m *member, found *agentv1.MedusaFacts) (problem, remedy string) {
-	cluster := resource.Last(s.Spec.Cluster)
-	makeFile := "run `csm cluster secure " + cluster + " --app medusa`"
-
+// whyBackupsStop returns "" if the member's Medusa has what the step demands.
+func (s step) whyBackupsStop(m *member, found *agentv1.MedusaFacts) cause.Code {
 	if s.at == beforeRetire {
 		if found.UsesDefaultRole && s.sparesDefaultRole() {
-			return "logs in as cassandra, so its backups would stop", medusaRemedy(cluster, found, makeFile)
+			return cause.MedusaUsesDefaultRole
 		}
-		return "", ""
+		return ""
 	}
 
 	from, to := s.settingsAt(m, s.from), s.settingsAt(m, s.to)
@@ -133,31 +130,24 @@ func (s step) whyBackupsStop(m *member, found *agentv1.MedusaFacts) (problem, re
 
 	switch {
 	case demandsMore && !found.HasBundle:
-		return "has no bundle, so its backups would stop", medusaRemedy(cluster, found, makeFile)
+		return cause.MedusaLacksBundle
 	case !from.JVM.JMXLogin && to.JVM.JMXLogin && !found.HasJmxLogin && !found.AgentServes:
-		file := cluster + "-" + medusa
-		return "has no login to JMX, so its backups would be empty",
-			medusaRemedy(cluster, found, "run `csm bundle renew "+file+" --jmx --out "+file+".zip --replace`")
+		return cause.MedusaLacksJMXLogin
 	}
-	return "", ""
+	return ""
 }
 
-// medusaRemedy says what the agent lacks, and else how to do its work by hand. getZip is the step that makes a fitting zip.
-func medusaRemedy(cluster string, found *agentv1.MedusaFacts, getZip string) string {
-	if found.AgentServes && found.Problem == "" {
-		return "wait a minute for its agent to give it one"
+// medusaCase says whether the agent gives Medusa its files, and else why an operator must.
+func medusaCase(found *agentv1.MedusaFacts) cause.Code {
+	switch {
+	case found.AgentServes && found.Problem == "":
+		return cause.MedusaServed
+	case found.AgentServes:
+		return cause.MedusaRetried
+	case !found.IsRead:
+		return cause.MedusaUnread
+	case found.Problem != "":
+		return cause.MedusaNotServed
 	}
-	if found.AgentServes {
-		return "its agent has failed to give it one, and retries: " + found.Problem
-	}
-
-	byHand := "unpack " + cluster + "-medusa.zip into a folder DIR on the node, and run `sh DIR/run.sh --edit /etc/medusa/medusa.ini`. " +
-		"To get that zip, " + getZip
-	if !found.IsRead {
-		return "let the agent's user read medusa.ini. Unless the agent may edit files, also " + byHand
-	}
-	if found.Problem != "" {
-		return "its agent cannot set it up (" + found.Problem + "). Correct that, or " + byHand
-	}
-	return byHand
+	return cause.MedusaByHand
 }

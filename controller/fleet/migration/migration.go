@@ -174,7 +174,7 @@ func (r *run) isDue(ctx context.Context, q state.Querier, now time.Time) (bool, 
 }
 
 func errBlocked(by Reason) error {
-	return fault.New(fault.Refused, "migration-blocked", "%s", by.Message).Do("see `csm migration plan`")
+	return fault.New(fault.Refused, "migration-blocked", "%s", by.Cause.Message()).Do("see `csm migration plan`")
 }
 
 func errNoMigration(name string) error {

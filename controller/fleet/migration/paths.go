@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // maxClosedPaths limits the lines of each kind in a plan.
@@ -63,8 +64,7 @@ func failedProofs(ctx context.Context, q state.Querier, nodes []move.Standing) (
 				return nil, fmt.Errorf("read the proofs of %s: %w", n.Node, err)
 			}
 			if why != "" {
-				out = append(out, Reason{Code: "proof-fails", Node: n.Node, Message: why,
-					Remedy: "correct that, and the agent tries again; `csm node moves " + resource.Short(n.Node) + "` lists its attempts"})
+				out = append(out, rollout.NodeReason("proof-fails", n.Node, cause.Cause{Code: cause.StoreUnproved, Store: s.Store, Detail: why}))
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package migration
 import (
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -60,6 +61,5 @@ func (s step) unfinishedAdoption() []Reason {
 		return nil
 	}
 
-	return []Reason{{Code: "adoption-ending", Message: "CSM retires the adoption, so that the internode port can get a CA of its own",
-		Remedy: "if this lasts, `csm rotation explain -c " + resource.Last(s.Spec.Cluster) + "` says what holds it"}}
+	return []Reason{{Code: "adoption-ending", Cause: cause.Cause{Code: cause.AdoptionEnding}}}
 }

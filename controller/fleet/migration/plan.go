@@ -9,7 +9,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -71,10 +70,9 @@ func (d *draft) plan() MigrationPlan {
 	}
 
 	for _, b := range slices.Concat(d.blockers, d.unlistedClients(), d.laterBlockers()) {
-		b = d.waitForNewPod(b)
-		b.Remedy = health.Qualify(p.Cluster, b.Remedy) // so that the command works in any context
-		p.Blockers = append(p.Blockers, b)
+		p.Blockers = append(p.Blockers, d.waitForNewPod(b))
 	}
+	p.Blockers = rollout.Worded(p.Cluster, p.Blockers)
 
 	if d.Secure != nil {
 		p.Secure = d.securePlan(p)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/internal/podconfig"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -29,18 +31,13 @@ func (f facts) waitForNewPod(blocker Reason) Reason {
 		return blocker
 	}
 
-	wait := Reason{Code: checkingReason.Code, Node: blocker.Node, Message: resource.Last(blocker.Node)}
 	switch n := f.node(blocker.Node); {
 	case blocker.Code == "not-running":
-		wait.Message += ": its agent has not seen Cassandra start yet"
-		wait.Remedy = "if this lasts a minute, read the pod's logs"
+		return rollout.NodeReason(checkingReason.Code, blocker.Node, cause.Cause{Code: cause.PodNotStarted})
 	case n.Running && n.Version == "":
-		wait.Message += ": its agent has not asked Cassandra over JMX yet"
-		wait.Remedy = "if this lasts a minute, check jmx in its agent.yaml"
-	default:
-		return blocker
+		return rollout.NodeReason(checkingReason.Code, blocker.Node, cause.Cause{Code: cause.PodNotAsked})
 	}
-	return wait
+	return blocker
 }
 
 // needsPatch reports whether a member waits for its manifest. A restart that changes no setting is a step, as on a host.
@@ -72,9 +69,7 @@ func (r *run) awaitPods(f facts) []Reason {
 	file := podconfig.PatchFile(r.passTo(r.Level), r.Back)
 
 	if slices.ContainsFunc(r.members, func(m *member) bool { return r.gotPatch(f, m) }) {
-		return r.refreshHealth(f, []Reason{{Code: podsRestart,
-			Message: fmt.Sprintf("waiting for Kubernetes to restart %s with %s", describeMembers(pods), file),
-			Remedy:  "if no pod restarts, check that each data centre has the patch, and read the logs of the newest pod"}})
+		return r.refreshHealth(f, []Reason{{Code: podsRestart, Cause: cause.Cause{Code: cause.PodsRestart, Others: describeMembers(pods), Name: file}}})
 	}
 
 	if r.Level > 0 || r.Back { // weakened pods may have lost their ring, which only the patch mends
@@ -87,8 +82,7 @@ func (r *run) awaitPods(f facts) []Reason {
 }
 
 func askForPatch(file string) Reason {
-	return Reason{Code: applyPatch, NeedsPerson: true, Message: "the pods are ready for the patch " + file,
-		Remedy: "apply it to the resource of each data centre; `csm migration plan --manifest FILE --out-dir DIR` writes it"}
+	return Reason{Code: applyPatch, NeedsPerson: true, Cause: cause.Cause{Code: cause.AwaitsPatch, Name: file}}
 }
 
 // gotPatch reports whether a pod has the change of the current pass.
@@ -129,11 +123,10 @@ func (r *run) explainEarlyPatch(f facts, waits []Reason) []Reason {
 	furthest := slices.Max(leads) - 1
 	undo := podconfig.PatchFile(later[min(slices.Min(leads), furthest)], !r.Back)
 	early := Reason{Code: "patch-early", NeedsPerson: true,
-		Message: fmt.Sprintf("%s came too early; apply %s", podconfig.PatchFile(later[furthest], r.Back), undo),
-		Remedy:  "let all pods restart with it before any other patch"}
+		Cause: cause.Cause{Code: cause.PatchEarly, Name: podconfig.PatchFile(later[furthest], r.Back), Others: undo}}
 
 	if r.State != Running {
-		early.Remedy += "; when this wait has gone, run `csm migration resume --reason ...`"
+		early.Cause.Case = cause.ThenResume
 	}
 	return []Reason{early}
 }

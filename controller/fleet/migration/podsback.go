@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/podconfig"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -83,7 +83,5 @@ func (r *run) isBrokenByPass(f facts, m *member) bool {
 // adviseForce puts the way out into the message, because a log shows no remedies.
 func adviseForce(f facts, m *member) Reason {
 	return Reason{Code: "pod-holds-racks", Node: m.node, NeedsPerson: true,
-		Message: fmt.Sprintf("cass-operator updates no rack while %s is down; if it does not start, apply the patch and then set forceUpgradeRacks: [%s]",
-			resource.Last(m.node), f.node(m.node).Rack),
-		Remedy: "see docs/guides/kubernetes.md#go-back"}
+		Cause: cause.Cause{Code: cause.PodHoldsRacks, Node: m.node, Name: f.node(m.node).Rack}}
 }

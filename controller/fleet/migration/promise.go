@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 )
 
 // A plan rests on the keyspaces as the agents last read them. They read them again before each restart, so a run can hold
@@ -99,9 +99,7 @@ func (r *run) unnamedLoss(f facts, m *member) string {
 func (s step) unnamedOutages() []Reason {
 	for _, m := range s.subjects {
 		if loss := s.unnamedLoss(s.facts, m); loss != "" {
-			return []Reason{{Code: "outage-unplanned", NeedsPerson: true,
-				Message: fmt.Sprintf("queries on %s can fail while %s restarts, and the plan has not named that", loss, resource.Last(m.node)),
-				Remedy:  "give the keyspace three replicas and repair it, or run `csm migration resume --reason ...` to accept the outage"}}
+			return []Reason{{Code: "outage-unplanned", NeedsPerson: true, Cause: cause.Cause{Code: cause.QueriesFail, Node: m.node, Name: loss}}}
 		}
 	}
 	return nil
@@ -136,8 +134,7 @@ func (r *run) judgesOutageOf(f facts, m *member) bool {
 func (s step) unreadKeyspaces() []Reason {
 	for _, m := range s.subjects {
 		if why := s.whyUnchecked(s.facts, m); why != "" {
-			return []Reason{{Code: "outage-unknown", Message: "CSM cannot tell yet whether a restart is an outage: " + why,
-				Remedy: "the agents try again; to go on without this check, run `csm migration resume --reason ...`"}}
+			return []Reason{{Code: "outage-unknown", Cause: cause.Cause{Code: cause.OutageUnknown, Detail: why}}}
 		}
 	}
 	return nil
@@ -171,10 +168,7 @@ func (r *run) stopsLogins(f facts, m *member) bool {
 func (s step) lostLogins() []Reason {
 	for _, m := range s.subjects {
 		if s.stopsLogins(s.facts, m) {
-			return []Reason{{Code: "outage-unplanned", NeedsPerson: true,
-				Message: fmt.Sprintf("logins can fail while %s restarts, and the plan has not named that", resource.Last(m.node)),
-				Remedy: "give system_auth three replicas in each data centre and repair it, " +
-					"or run `csm migration resume --reason ...` to accept the outage"}}
+			return []Reason{{Code: "outage-unplanned", NeedsPerson: true, Cause: cause.Cause{Code: cause.LoginsFail, Node: m.node}}}
 		}
 	}
 	return nil

@@ -1,11 +1,10 @@
 package migration
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 )
 
 // maxRepairWait is how long a restart waits for repairs. Under Reaper they may never pause, and it repeats a failed segment.
@@ -39,9 +38,7 @@ func (s step) runningRepairs() []Reason {
 
 	for _, m := range s.subjects {
 		if repair := s.health.RepairWith(m.node, s.Look); repair != "" {
-			return []Reason{{Code: "busy", Node: m.node, Until: until.UTC(),
-				Message: fmt.Sprintf("a restart of %s can end a repair: %s", resource.Last(m.node), repair),
-				Remedy:  "it restarts after this wait regardless. To let the repair finish, run `csm migration pause --reason ...`"}}
+			return []Reason{{Code: "busy", Node: m.node, Until: until.UTC(), Cause: cause.Cause{Code: cause.RepairRuns, Node: m.node, Detail: repair}}}
 		}
 	}
 	return nil

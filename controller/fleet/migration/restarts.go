@@ -3,10 +3,10 @@ package migration
 import (
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/internal/peerca"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -41,8 +41,7 @@ func (r *run) restartNext(f facts) []Reason {
 		if f.node(m.node).Migration.Hook {
 			r.permit(f, m)
 		} else {
-			waits = append(waits, Reason{Code: "restart-by-hand", Node: m.node, NeedsPerson: true,
-				Message: resource.Last(m.node) + " is ready for its restart", Remedy: "on that node, run `nodetool drain` and restart Cassandra"})
+			waits = append(waits, Reason{Code: "restart-by-hand", Node: m.node, NeedsPerson: true, Cause: cause.Cause{Code: cause.RestartByHand, Node: m.node}})
 		}
 	}
 	if r.hasPermit() {

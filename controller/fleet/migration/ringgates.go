@@ -1,15 +1,14 @@
 package migration
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -29,38 +28,30 @@ func (s step) unfitNodes() (out []Reason) {
 
 // unfitReasons returns why a node cannot take a step now.
 func unfitReasons(n *move.Standing) []Reason {
-	r := Reason{Code: "agent", Node: n.Node, Message: rollout.WhyUnable(*n), Remedy: "see `csm node get " + resource.Short(n.Node) + "`"}
+	code, why := "agent", cause.Cause{Detail: rollout.WhyUnable(*n)}
 	switch {
 	case n.Mode != "manage":
-		r.Remedy = "run `csm-agent join --start --mode manage --allow edit,repair,restart` on the node"
+		why.Code = cause.NotManaged
 	case !n.Connected:
-		r.Remedy = agentAwayRemedy(n.Node)
-	case r.Message != "":
+		why.Code = cause.Disconnected
+	case why.Detail != "":
+		why.Code = cause.AgentHeld
 	case n.Migration == nil:
-		r.Message = "its agent cannot read cassandra.yaml"
+		why.Code = cause.YAMLUnread
 	case n.Migration.Problem != "":
-		r.Code, r.Message, r.Remedy = "node-problem", n.Migration.Problem, ""
+		code, why.Code, why.Detail = "node-problem", cause.NodeProblem, n.Migration.Problem
 	case !n.Running:
-		r.Code, r.Message, r.Remedy = "not-running", "Cassandra is not running", stoppedRemedy(n.Node)
+		code, why.Code = "not-running", cause.NotRunning
 	default:
 		return nil
 	}
-	r.Message = resource.Last(n.Node) + ": " + r.Message
-	return []Reason{r}
-}
-
-func agentAwayRemedy(node string) string {
-	return "start its agent; if the host is lost, run `csm node remove " + resource.Short(node) + " --reason ...`, or replace it"
-}
-
-func stoppedRemedy(node string) string {
-	return "start it, or take it out with `csm node remove " + resource.Short(node) + " --reason ...`"
+	return []Reason{rollout.NodeReason(code, n.Node, why)}
 }
 
 func (s step) frozenNodes() (out []Reason) {
 	for _, m := range s.subjects {
 		if freeze := s.frozen[m.node]; freeze != "" {
-			out = append(out, Reason{Code: "frozen", Node: m.node, Message: resource.Last(m.node) + ": " + freeze})
+			out = append(out, rollout.NodeReason("frozen", m.node, cause.Cause{Code: cause.NodeProblem, Detail: freeze}))
 		}
 	}
 	return out
@@ -75,7 +66,7 @@ func (s step) weakerFiles() (out []Reason) {
 
 func (s step) unpreparedNodes() (out []Reason) {
 	for _, m := range s.subjects {
-		n, name := s.node(m.node), resource.Last(m.node)
+		n := s.node(m.node)
 
 		switch phase := phaseOf(m, n); {
 		case phase == agentv1.StepPhase_STEP_PHASE_READY:
@@ -85,12 +76,11 @@ func (s step) unpreparedNodes() (out []Reason) {
 				lines = append(lines, c.String())
 			}
 			out = append(out, Reason{Code: "edit-by-hand", Node: m.node, NeedsPerson: true,
-				Message: fmt.Sprintf("cassandra.yaml of %s needs %s", name, strings.Join(lines, "; ")),
-				Remedy:  "change the file, and do not restart yet; or set manage_yaml: true in agent.yaml"})
+				Cause: cause.Cause{Code: cause.EditByHand, Node: m.node, Detail: strings.Join(lines, "; ")}})
 		case phase != agentv1.StepPhase_STEP_PHASE_UNSPECIFIED && n.Migration.Detail != "":
-			out = append(out, Reason{Code: "preparing", Node: m.node, Message: "preparing " + name + ": " + n.Migration.Detail})
+			out = append(out, rollout.NodeReason("preparing", m.node, cause.Cause{Code: cause.Preparing, Detail: n.Migration.Detail}))
 		default:
-			out = append(out, Reason{Code: "preparing", Node: m.node, Message: "preparing " + name})
+			out = append(out, rollout.NodeReason("preparing", m.node, cause.Cause{Code: cause.Preparing}))
 		}
 	}
 	return out
@@ -138,9 +128,7 @@ func (s step) unplannedOutages() []Reason {
 		return nil
 	}
 
-	return []Reason{{Code: "outage-unplanned", NeedsPerson: true,
-		Message: s.datacenterName(s.subjects[at]) + " has lost a node since the plan, so each restart is an outage for queries that need a quorum",
-		Remedy:  "add a node, or run `csm migration resume --reason ...` to accept the outage"}}
+	return []Reason{{Code: "outage-unplanned", NeedsPerson: true, Cause: cause.Cause{Code: cause.QuorumLost, Name: s.datacenterName(s.subjects[at])}}}
 }
 
 // oldAnswers holds a step that rests on the agents' lists of clients or links. The way back rests on what each member runs, which a
@@ -188,7 +176,7 @@ func (s step) holdsSince(looks ...uint64) (out []Reason) {
 		weighed := s.health.Weigh(ring.Need{Look: look, Excused: s.excused})
 		for _, m := range s.subjects {
 			for _, h := range weighed.Holds(m.node) {
-				x := Reason{Code: h.Code, Message: h.Text, Shown: h.Shown, Remedy: rollout.Remedy(h.Code)}
+				x := Reason{Code: h.Code, Cause: h.Cause}
 				if h.Code == "health-unknown" {
 					x = checkingReason
 				}

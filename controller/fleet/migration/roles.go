@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -75,8 +76,8 @@ func (r *run) secureCommand() string {
 	return "`csm cluster secure " + resource.Last(r.Spec.Cluster) + "`"
 }
 
-func (r *run) passwordsNeeded(purpose string) Reason {
-	return Reason{Code: PasswordsNeeded, NeedsPerson: true, Message: "CSM needs your passwords " + purpose, Remedy: r.secureCommand() + " sends them"}
+func passwordsNeeded(purpose cause.Code) Reason {
+	return Reason{Code: PasswordsNeeded, NeedsPerson: true, Cause: cause.Cause{Code: purpose}}
 }
 
 func (r *run) lacksRoles() bool {

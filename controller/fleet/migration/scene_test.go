@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -163,11 +164,19 @@ func gateAt(at moment, judge func(step) []Reason) func(*scene) any {
 	return func(s *scene) any { return codes(judge(s.step(at, "a"))) }
 }
 
-// advises asks whether a gate's first reason names a remedy.
+// hasCause asks whether a gate's first reason has a code as its cause or its case.
+func hasCause(code cause.Code, at moment, judge func(step) []Reason) func(*scene) any {
+	return func(s *scene) any {
+		why := judge(s.step(at, "a"))[0].Cause
+		return why.Code == code || why.Case == code
+	}
+}
+
+// advises asks whether the words of a gate's first reason have a phrase.
 func advises(phrase string, at moment, judge func(step) []Reason) func(*scene) any {
 	return func(s *scene) any {
 		x := judge(s.step(at, "a"))[0]
-		return strings.Contains(x.Message+x.Remedy, phrase)
+		return strings.Contains(x.Cause.Message()+x.Cause.Remedy(s.Spec.Cluster), phrase)
 	}
 }
 

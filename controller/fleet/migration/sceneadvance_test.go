@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -75,8 +76,8 @@ func TestWhichNodesCountAsRestarting(t *testing.T) {
 	r.gives("a", "a person restarts it", stopped("a"), byHand("a"))
 	r.gives("a", "it undoes its edit", stopped("a"), inPhase("a", agentv1.StepPhase_STEP_PHASE_RESTORING))
 
-	r = inPass(t, tlschange.Accept, func(s *scene) any { return s.restartReasons(s.facts)[0].Remedy != "" }, restarting("a"))
-	r.gives(true, "its agent needs a person", away("a"))
+	r = inPass(t, tlschange.Accept, func(s *scene) any { return s.restartReasons(s.facts)[0].Cause.Code }, restarting("a"))
+	r.gives(cause.RestartUnseen, "its agent needs a person", away("a"))
 
 	r = inPass(t, tlschange.Accept, func(s *scene) any {
 		s.noteReports(s.facts)

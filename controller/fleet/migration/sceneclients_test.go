@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/canary"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -61,14 +62,14 @@ func TestWhichClientsAPassWouldRefuse(t *testing.T) {
 	ruleOf(t, MutualTLS, tlschange.Require, "a", r.ask).gives("plaintext-client", "a migration has no session of its own",
 		client("a", ring.Client{Driver: ring.ControllerDriver}))
 
-	certificate := rule{t, r.start, advises("with a certificate", beforePass, step.refusedClients)}
+	certificate := rule{t, r.start, hasCause(cause.NeedsCertificate, beforePass, step.refusedClients)}
 	certificate.gives(true, "it needs a certificate")
 	certificate.gives(true, "on some nodes", skipping(StageClientCertificates), onMembers("a", func(m *member) {
 		m.Origin.Authenticator, m.Origin.Client = tlschange.Certificates, tlschange.Client{Optional: true, ClientAuth: "true"}
 	}))
 	certificate.gives(false, "it needs none", skipping(StageClientCertificates))
 
-	skip := rule{t, r.start, advises("--skip client-certificates", beforePass, step.refusedClients)}
+	skip := rule{t, r.start, hasCause(cause.CertificatesByDefault, beforePass, step.refusedClients)}
 	skip.gives(true, "the run can do without")
 	skip.gives(false, "it does", skipping(StageClientCertificates))
 	skip.gives(false, "the operator has added them", func(s *scene) { s.Spec.Add = []string{StageClientCertificates} })
@@ -76,9 +77,9 @@ func TestWhichClientsAPassWouldRefuse(t *testing.T) {
 	rule{t, r.start, func(s *scene) any {
 		back := s.step(beforePass, "")
 		back.impact.certificate = true
-		return back.offerNoCertificates()
+		return back.offerNoCertificates(cause.Cause{}).Case
 	}}.gives("", "a rollback has no other goal", goingBack)
-	rule{t, r.start, advises("abort", beforeEdit, step.refusedClients)}.gives(false, "files are edited already")
+	rule{t, r.start, hasCause(cause.CertificatesByDefault, beforeEdit, step.refusedClients)}.gives(false, "files are edited already")
 
 	mapping := func(level int) rule {
 		return ruleOf(t, Logins, level, "a", advises("ADD IDENTITY", beforePass, step.refusedClients), withLogins("a"), client("a", overTLS))
@@ -128,7 +129,7 @@ func TestEachClientShowsAPasswordBeforeTheLastOpenNodeCloses(t *testing.T) {
 	r.gives("", "all clients are allowed", client("ac", overTLS), allowing(allClients))
 	r.gives("", "no logins", client("ac", overTLS), skipping(StageLogins))
 	r.gives("", "the node has them already", client("cd", overTLS), withLogins("a"))
-	rule{t, r.start, advises("avoids b", beforeEdit, step.clientsWithoutCanary)}.gives(true, "the message", client("ac", overTLS))
+	rule{t, r.start, hasCause(cause.AvoidsCanary, beforeEdit, step.clientsWithoutCanary)}.gives(true, "the message", client("ac", overTLS))
 
 	alone := ruleOf(t, Secure, tlschange.Require, "a|b", r.ask, encrypted)
 	alone.gives("client-unproved", "the only node of its data centre", client("a", overTLS))
@@ -278,7 +279,7 @@ func TestAQuietPeriodCountsOnlyWhileAllListTheirClients(t *testing.T) {
 	r.gives("", "it has never started", blind("c"), isNew)
 	r.gives("clients-unknown", "it runs outside the ring", blind("c"), onNodes("c", func(n *move.Standing) { n.Met = false }))
 	r.gives("clients-unknown", "it has stopped unseen", blind("c"), onNodes("c", func(n *move.Standing) { n.Running = false }))
-	rule{t, r.start, advises("start it,", beforeEdit, step.unwatchedClients)}.gives(true, "the remedy", blind("c"),
+	rule{t, r.start, hasCause(cause.ListerStopped, beforeEdit, step.unwatchedClients)}.gives(true, "the remedy", blind("c"),
 		onNodes("c", func(n *move.Standing) { n.Running = false }))
 
 	cut := onLook("c", func(l *ring.Look) { l.Truncated = true })

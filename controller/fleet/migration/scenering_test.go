@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -27,8 +28,8 @@ func TestOnlyAFitNodeTakesAStep(t *testing.T) {
 	r.gives("agent", "but not with one that is held", held)
 	r.gives("", "unless it goes back", held, goingBack)
 
-	inPass(t, 1, advises("--mode manage", beforeRestart, step.unfitNodes)).gives(true, "another mode", observing)
-	r = inPass(t, 1, advises("start its agent", beforeRestart, step.unfitNodes))
+	inPass(t, 1, hasCause(cause.NotManaged, beforeRestart, step.unfitNodes)).gives(true, "another mode", observing)
+	r = inPass(t, 1, hasCause(cause.Disconnected, beforeRestart, step.unfitNodes))
 	r.gives(true, "its agent is away", away("a"))
 	r.gives(false, "it is held", held)
 
@@ -40,10 +41,10 @@ func TestOnlyAFitNodeTakesAStep(t *testing.T) {
 	r.gives("edit-by-hand", "it may not", editing, noEdits)
 	r.gives("preparing", "it has not begun", noEdits)
 
-	r = inPass(t, tlschange.Accept, func(s *scene) any { return s.step(beforeRestart, "a").unpreparedNodes()[0].Message })
-	r.gives("preparing a: disk full", "the agent says why", editing, detail)
-	r.gives("preparing a", "it does not", editing)
-	r.gives("preparing a", "it speaks of an earlier step", detail)
+	r = inPass(t, tlschange.Accept, func(s *scene) any { return s.step(beforeRestart, "a").unpreparedNodes()[0].Cause.Detail })
+	r.gives("disk full", "the agent says why", editing, detail)
+	r.gives("", "it does not", editing)
+	r.gives("", "it speaks of an earlier step", detail)
 }
 
 func TestAMemberWithoutAnAgentHoldsWhatCouldCutItOff(t *testing.T) {
@@ -160,8 +161,8 @@ func TestEachPairOfNodesCanLinkBeforeTheLinksChange(t *testing.T) {
 	ruleOf(t, Secure, tlschange.Require, "a", r.ask).gives("", "securing one node", fallback)
 	ruleOf(t, MutualTLS, tlschange.Require, "a", r.ask).gives("plaintext-link", "a migration of one node", fallback)
 
-	rule{t, r.start, advises("--restart a", beforeRestart, step.plaintextLinks)}.gives(true, "CSM restarts a host")
-	rule{t, r.start, advises("--restart a", beforePatch, step.plaintextLinks)}.gives(false, "but no pod")
+	rule{t, r.start, hasCause(cause.RestartNode, beforeRestart, step.plaintextLinks)}.gives(true, "CSM restarts a host")
+	rule{t, r.start, hasCause(cause.RestartNode, beforePatch, step.plaintextLinks)}.gives(false, "but no pod")
 }
 
 func TestWhichSettingsCannotLink(t *testing.T) {
@@ -221,7 +222,7 @@ func TestARestartCutsOffNoPeer(t *testing.T) {
 	r.gives("peer-cut-off", "a plain restart loads an edit", edited)
 	r.gives("", "its file is unreadable", onNodes("a", func(n *move.Standing) { n.Migration.File = nil }))
 
-	undo := advises("undo the edit", beforeRestart, step.lostLinks)
+	undo := hasCause(cause.LinksEdited, beforeRestart, step.lostLinks)
 	rule{t, r.start, undo}.gives(true, "the edit is to blame", edited)
 	rule{t, r.start, undo}.gives(false, "the peer's agent is", away("b"), onNodes("a", func(n *move.Standing) { n.Migration.Running.Internode = "all" }))
 	ruleOf(t, MutualTLS, tlschange.Encrypt, "a b", undo).gives(false, "the peer's settings are", runsAt("b", 0))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
@@ -37,7 +38,7 @@ func (m Migration) wait(now time.Time) (health.Condition, bool) {
 	// The agents' own steps also follow a long, planned wait, and a restart that fails halts the migration. A window or a quiet
 	// period must not hide a problem that will still be there at its end.
 	reasons := slices.DeleteFunc(slices.Clone(m.Awaits), func(r Reason) bool {
-		isUnderWay := (r.Code == checkingReason.Code || r.Code == "restarting") && r.Remedy == ""
+		isUnderWay := r.Cause.Code == cause.Checking || r.Cause.Code == cause.Restarting
 		endsInTime := isWindow(r) || isQuietPeriod(r) || isRepairWait(r) || isHintWait(r)
 		return isUnderWay || endsInTime
 	})

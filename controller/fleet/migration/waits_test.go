@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
@@ -21,7 +22,8 @@ func TestWhichMigrationsWaitForAPerson(t *testing.T) {
 		{Running, "handshake-failed", time.Minute, ""},
 		{Running, "handshake-failed", time.Hour, health.Warning},
 	} {
-		m := Migration{State: tt.state, Awaits: []Reason{{Code: tt.code, NeedsPerson: tt.code == "restart-by-hand"}}, progressTime: now.Add(-tt.waited)}
+		r := Reason{Code: tt.code, Cause: cause.Cause{Code: cause.Code(tt.code)}, NeedsPerson: tt.code == "restart-by-hand"}
+		m := Migration{State: tt.state, Awaits: []Reason{r}, progressTime: now.Add(-tt.waited)}
 		if got, _ := m.wait(now); got.Severity != tt.want {
 			t.Errorf("%s for %s: got severity %q, want %q", tt.code, tt.waited, got.Severity, tt.want)
 		}

@@ -47,9 +47,9 @@ func (d *draft) advise(p MigrationPlan) advice {
 	if blind := blindNodes(d.facts, true); len(blind) > 0 && d.awaitsKeyspaces(d.facts) && !d.keepsLogins() {
 		a.warn("the list of clients is incomplete until the agents have their login")
 	} else if len(blind) > 0 && d.keepsLogins() {
-		a.warn("the run will wait until the agents can list the clients, and CSM cannot create their login on this ring: %s", blind[0].Message)
+		a.warn("the run will wait until the agents can list the clients, and CSM cannot create their login on this ring: %s", blind[0].Cause.Message())
 	} else if len(blind) > 0 {
-		a.warn("the list of clients is incomplete: %s", blind[0].Message)
+		a.warn("the list of clients is incomplete: %s", blind[0].Cause.Message())
 	}
 
 	for _, door := range d.cluster.OpenDoors() {

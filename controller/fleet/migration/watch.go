@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 )
 
 const (
@@ -106,9 +106,11 @@ func (s step) unwatchedClients() []Reason {
 	case s.now.Sub(time.UnixMilli(s.Listed)) > maxListingGap:
 		return []Reason{checkingReason}
 	case s.Listed-s.Watched < w.period.Milliseconds():
-		return []Reason{{Code: "quiet-period", Until: time.UnixMilli(s.Watched).Add(w.period).UTC(),
-			Message: fmt.Sprintf("watching the clients for %s before %s%s", exactly(w.period), w.before, s.describeHistoryGap()),
-			Remedy:  "wait, or shorten it with `csm migration resume --quiet-period ... --reason ...`"}}
+		why := cause.Cause{Code: cause.QuietPeriod, Name: exactly(w.period), Detail: w.before, Others: s.historyGap()}
+		if why.Others != "" {
+			why.Case = cause.HistoryIncomplete
+		}
+		return []Reason{{Code: "quiet-period", Until: time.UnixMilli(s.Watched).Add(w.period).UTC(), Cause: why}}
 	}
 	return nil
 }
@@ -157,9 +159,7 @@ func (s step) awaitsAgentLogins(blind []Reason) bool {
 // blindNodes returns a reason for each node that cannot list all the clients that a step may cut off.
 func blindNodes(f facts, withTLS bool) (out []Reason) {
 	for _, l := range f.clients().Looks {
-		n, why := f.node(l.Node), l.Unseen
-		remedy := "see `cql` in agent.yaml. To go on without this check: `csm migration resume --allow-client all --reason ...`"
-
+		n, why := f.node(l.Node), cause.Cause{Code: cause.ClientsUnlisted, Node: l.Node, Detail: l.Unseen}
 		if n == nil { // it is removed
 			continue
 		}
@@ -169,17 +169,15 @@ func blindNodes(f facts, withTLS bool) (out []Reason) {
 		case isNew: // it may need its settings before it can start
 			continue
 		case !n.Connected:
-			why, remedy = "its agent is not connected", agentAwayRemedy(l.Node)
+			why.Case, why.Detail = cause.ListerAway, ""
 		case l.Truncated && mayHideClients:
-			why = "it has more clients than its agent reports"
+			why.Case, why.Detail = cause.TooManyClients, ""
+		case l.Unseen == "":
+			continue
 		case !n.Running:
-			remedy = stoppedRemedy(l.Node)
+			why.Case = cause.ListerStopped
 		}
-
-		if why != "" {
-			out = append(out, Reason{Code: "clients-unknown", Node: l.Node, Except: allClients, NeedsPerson: true,
-				Message: fmt.Sprintf("%s cannot list its clients: %s", resource.Last(l.Node), why), Remedy: remedy})
-		}
+		out = append(out, Reason{Code: "clients-unknown", Node: l.Node, Except: allClients, NeedsPerson: true, Cause: why})
 	}
 	return out
 }

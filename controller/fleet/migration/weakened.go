@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -109,15 +109,14 @@ func (r *run) weakeningReasons(f facts, m *member) []Reason {
 		return nil
 	}
 
-	id := resource.Last(r.Spec.Cluster)
-
-	lost, remedy := file.Lacks(f.requiredOf(m.node)), "run `csm protection repair "+id+"`; if you mean it, see `csm protection lower --help`"
+	lost, why := file.Lacks(f.requiredOf(m.node)), cause.Cause{Code: cause.WouldWeaken, Node: m.node}
 	if len(lost) == 0 && r.Spec.Goal == Restart {
-		lost, remedy = file.Lacks(f.cluster.Available(m.Origin.Protections())), "undo the edit; if you mean it, abort this migration and plan again"
+		lost, why.Case = file.Lacks(f.cluster.Available(m.Origin.Protections())), cause.EditedDuringRun
 	}
 	if len(lost) == 0 {
 		return nil
 	}
-	return []Reason{{Code: "would-weaken", Node: m.node, NeedsPerson: true, Remedy: remedy,
-		Message: "with its present cassandra.yaml, " + resource.Last(m.node) + " would restart without " + strings.Join(lost, ", ")}}
+
+	why.Others = strings.Join(lost, ", ")
+	return []Reason{{Code: "would-weaken", Node: m.node, NeedsPerson: true, Cause: why}}
 }

@@ -236,7 +236,7 @@ func (b *Blocking) refusal() error {
 			Do("a node moves only when the one before it is proved: see `csm node get %s`; if that host is gone for good, revoke its agent",
 				resource.Short(b.Node))
 	}
-	return fault.New(fault.Refused, "wave-busy", "%s is on the move since %s, at most until %s", resource.Short(b.Node),
+	return fault.New(fault.Refused, "wave-busy", "%s has been changing its stores since %s, and may until %s", resource.Short(b.Node),
 		b.since.Format(time.RFC3339), b.Until.Format(time.RFC3339)).
 		Do("wait: the controller says when it is worth asking again")
 }

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -35,30 +35,23 @@ func previousLeafOf(leaf []byte, f *agentv1.StoreFacts) *PreviousLeaf {
 	return k
 }
 
-// Gone returns why the leaf cannot be restored at the given time, or zero values if it can. Release 1.2 replicates the
-// stored sentence, so it cannot change. needsAnchor is false if no node has to trust the leaf. It is pure.
-func (k *PreviousLeaf) Gone(now time.Time, needsAnchor bool) (stored string, shown wording.Message) {
+// Gone returns why the leaf cannot be restored at the given time, or nil if it can. needsAnchor is false if no node has to trust
+// the leaf. It is pure.
+func (k *PreviousLeaf) Gone(now time.Time, needsAnchor bool) *cause.Cause {
+	why := &cause.Cause{Name: fmt.Sprintf("%.12s", record.HexText(k.Leaf))}
 	switch {
 	case len(k.Held) == 0:
-		shown.Code = wording.CopyMissing
-		stored = fmt.Sprintf("its agent no longer keeps the certificate of before (%.12s)", record.HexText(k.Leaf))
+		why.Code = cause.CopyMissing
 	case !bytes.Equal(k.Held, k.Leaf):
-		shown.Code = wording.CopyDiffers
-		stored = fmt.Sprintf("its agent keeps the certificate %.12s, and %.12s was served before", record.HexText(k.Held),
-			record.HexText(k.Leaf))
+		why.Code = cause.CopyDiffers
 	case needsAnchor && len(k.Anchor) == 0:
-		shown.Code = wording.CopyUntrusted
-		stored = fmt.Sprintf("the certificate of before (%.12s) leads to no anchor in its truststore any more", record.HexText(k.Leaf))
+		why.Code = cause.CopyUntrusted
 	case !now.Before(k.Until):
-		shown.Code, shown.Time = wording.CopyExpires, k.Until
-		stored = fmt.Sprintf("the certificate of before (%.12s) ends too soon: it could be put back until %s",
-			record.HexText(k.Leaf), k.Until.UTC().Format(time.RFC3339))
+		why.Code, why.Time = cause.CopyExpires, k.Until
 	default:
-		return "", shown
+		return nil
 	}
-
-	shown.Leaf = fmt.Sprintf("%.12s", record.HexText(k.Leaf))
-	return stored, shown
+	return why
 }
 
 // Holds reports whether the store's reported truststore contains an anchor.

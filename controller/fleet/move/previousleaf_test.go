@@ -1,24 +1,25 @@
 package move
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 )
 
 func TestALeafThatCannotBeRestoredHasACode(t *testing.T) {
 	now, leaf, other := time.Unix(1000, 0), []byte{1}, []byte{2}
 
-	for want, k := range map[wording.Code]*PreviousLeaf{
-		wording.CopyMissing:   {Leaf: leaf},
-		wording.CopyDiffers:   {Leaf: leaf, Held: other},
-		wording.CopyUntrusted: {Leaf: leaf, Held: leaf},
-		wording.CopyExpires:   {Leaf: leaf, Held: leaf, Anchor: other, Until: now},
-		wording.AsStored:      {Leaf: leaf, Held: leaf, Anchor: other, Until: now.Add(time.Second)},
+	for want, k := range map[cause.Code]*PreviousLeaf{
+		cause.CopyMissing:   {Leaf: leaf},
+		cause.CopyDiffers:   {Leaf: leaf, Held: other},
+		cause.CopyUntrusted: {Leaf: leaf, Held: leaf},
+		cause.CopyExpires:   {Leaf: leaf, Held: leaf, Anchor: other, Until: now},
+		"":                  {Leaf: leaf, Held: leaf, Anchor: other, Until: now.Add(time.Second)},
 	} {
-		if stored, got := k.Gone(now, true); got.Code != want {
-			t.Errorf("%q: got the code %d, want %d", stored, got.Code, want)
+		if got := cmp.Or(k.Gone(now, true), &cause.Cause{}).Code; got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

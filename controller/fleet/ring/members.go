@@ -2,7 +2,6 @@ package ring
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -10,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	"github.com/cassandra-security-manager/csm/internal/topology"
@@ -52,10 +51,9 @@ type Member struct {
 
 // Doubt is one reason why the membership is uncertain.
 type Doubt struct {
-	Code    string `json:"code" enum:"no-views,few-views,views-differ,two-of-one"`
-	Message string `json:"message"`
-	// Shown words it for readers. Apply may store Message.
-	Shown wording.Message `json:"-"`
+	// Code is no-views, few-views, views-differ or two-of-one.
+	Code  string
+	Cause cause.Cause
 }
 
 // Of returns the members of a cluster's ring as its nodes report them. If the views that count disagree about a member,
@@ -163,14 +161,12 @@ func ringFrom(views []View, known []enrolledNode) Membership {
 	}
 	slices.Sort(r.Witnesses)
 	if len(r.Witnesses) == 0 {
-		r.Doubts = append(r.Doubts, Doubt{"no-views", "no connected node tells which members the ring has" + describeFailures(views),
-			wording.Message{Code: wording.NoRingReport, Others: describeFailures(views)}})
+		r.Doubts = append(r.Doubts, Doubt{"no-views", whyNoViews(views)})
 		return r
 	}
 	if len(r.Witnesses) < min(2, len(seen)) {
 		r.Doubts = append(r.Doubts,
-			Doubt{"few-views", fmt.Sprintf("only %s tells of this ring of %d: two are needed", shortNameList(r.Witnesses), len(seen)),
-				wording.Message{Code: wording.OneRingReport, Others: shortNameList(r.Witnesses), Of: len(seen)}})
+			Doubt{"few-views", cause.Cause{Code: cause.OneRingReport, Others: shortNameList(r.Witnesses), Of: len(seen)}})
 	}
 	r.Members = slices.Grow(r.Members, len(seen))
 	byID := make(map[string][]enrolledNode, len(known))
@@ -191,13 +187,13 @@ func ringFrom(views []View, known []enrolledNode) Membership {
 	return r
 }
 
-// describeFailures explains why nodes could not list the ring, quoting only the first node's error.
-func describeFailures(views []View) string {
+// whyNoViews quotes only the first node's error.
+func whyNoViews(views []View) cause.Cause {
 	failed := slices.DeleteFunc(slices.Clone(views), func(v View) bool { return v.failed == "" })
 	if len(failed) == 0 {
-		return ""
+		return cause.Cause{Code: cause.NoRingReport}
 	}
-	return fmt.Sprintf("; %d could not list it, as %s says: %s", len(failed), resource.Short(failed[0].Node), failed[0].failed)
+	return cause.Cause{Code: cause.RingUnlisted, Count: len(failed), Node: failed[0].Node, Detail: failed[0].failed}
 }
 
 // memberFrom completes a member from the witnesses' views. known are the nodes that claim its host ID.
@@ -209,20 +205,15 @@ func memberFrom(m Member, size int, sights viewGroups, known []enrolledNode) (Me
 		m.Node, m.Incarnation, m.Active, m.Version, m.Datacenter, m.Rack = e.name, e.incarnation, e.active, e.version, e.dc, e.rack
 	}
 	if len(twins) > 1 {
-		doubts = append(doubts, Doubt{"two-of-one",
-			fmt.Sprintf("%s say that they are the member %s", shortNameList(twins), m.HostID),
-			wording.Message{Code: wording.AsStored}})
+		doubts = append(doubts, Doubt{"two-of-one", cause.Cause{Code: cause.SameHostID, Others: shortNameList(twins), Name: m.HostID}})
 	}
 	see, lack := sights.splitByMember(m.HostID, m.Node)
 	if len(lack) > 0 && len(see) > 0 {
 		doubts = append(doubts,
-			Doubt{"views-differ",
-				fmt.Sprintf("%s see the member %s at %s, %s do not", shortNameList(see), m.HostID, m.Address, shortNameList(lack)),
-				wording.Message{Code: wording.AsStored}})
+			Doubt{"views-differ", cause.Cause{Code: cause.ViewsDiffer, Name: m.HostID, Node: m.Address, Others: shortNameList(see), Detail: shortNameList(lack)}})
 	}
 	if size > 1 && len(see) == 0 {
-		doubts = append(doubts, Doubt{"few-views", fmt.Sprintf("nobody but itself tells of the member %s at %s", m.HostID, m.Address),
-			wording.Message{Code: wording.MemberUnconfirmed, Node: m.Address}})
+		doubts = append(doubts, Doubt{"few-views", cause.Cause{Code: cause.MemberUnconfirmed, Node: m.Address}})
 	}
 	m.Up, m.State = worstStatus(sights, m, size)
 	return m, doubts

@@ -8,16 +8,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // HealthReason explains why the ring is not healthy enough to change a node, with a stable code and a message.
 type HealthReason struct {
 	Code string `json:"code"`
-	Text string `json:"text"`
-	// Shown words it for readers. Apply may store Text.
-	Shown wording.Message `json:"-"`
+	// Text is set only for the API.
+	Text  string      `json:"text"`
+	Cause cause.Cause `json:"cause"`
 }
 
 // Need holds a gate's requirements for health reports.
@@ -93,12 +93,13 @@ func (h RingHealth) Weigh(need Need) Weighed {
 //   - Every probed range answered at every quorum level.
 //   - Neither the node nor any member runs an operation that a change could break. For a restart, also see RepairWith.
 func (w Weighed) Holds(node string) (out []HealthReason) {
-	say := func(code, text string, args ...any) {
-		out = append(out, HealthReason{Code: code, Text: fmt.Sprintf(text, args...)})
+	say := func(code string, c cause.Cause) {
+		c.Node = node
+		out = append(out, HealthReason{Code: code, Cause: c})
 	}
 	self, others, need := w.nodes[node], w.reporters, w.need
 	if self == nil {
-		say("health-unknown", "%s is not enrolled in this ring", resource.Short(node))
+		say("health-unknown", cause.Cause{Code: cause.NotEnrolled})
 		return out
 	}
 	if need.expectsReport(self) {
@@ -107,9 +108,7 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 	wanted := min(2, others)
 	fresh := self.freshWitnesses(need)
 	if len(fresh) < wanted {
-		out = append(out, HealthReason{"health-unknown",
-			fmt.Sprintf("%d of the %d other nodes asked have told how %s is%s", len(fresh), wanted, resource.Short(node), w.agentlessSuffix()),
-			w.fewWitnesses(node, len(fresh), wanted)})
+		say("health-unknown", w.fewWitnesses(len(fresh), wanted))
 	}
 	probed := 0
 	for _, x := range fresh {
@@ -119,12 +118,10 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 	}
 	needsProbes := need.Probe && !self.Outside // a node outside the ring owns no range
 	if needsProbes && probed < wanted {
-		say("health-unprobed", "%d of %d other nodes could read a range that %s owns%s", probed, wanted,
-			resource.Short(node), unprobedSuffix(fresh))
+		say("health-unprobed", cause.Cause{Code: cause.FewProbes, Count: probed, Of: wanted, Detail: whyUnprobed(fresh)})
 	}
 	if need.isStale(self.Look, self.Seen) {
-		out = append(out, HealthReason{"health-unknown", fmt.Sprintf("%s has not told yet what it is at work on", resource.Short(node)),
-			wording.Message{Code: wording.OperationsUnknown, Node: resource.Short(node)}})
+		say("health-unknown", cause.Cause{Code: cause.OperationsUnknown})
 	}
 	out = append(out, w.ring...)
 	switch {
@@ -136,20 +133,12 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 	return out
 }
 
-func (w Weighed) fewWitnesses(node string, reported, wanted int) wording.Message {
-	m := wording.Message{Code: wording.FewWitnesses, Node: resource.Short(node), Count: reported, Of: wanted}
+func (w Weighed) fewWitnesses(reported, wanted int) cause.Cause {
+	c := cause.Cause{Code: cause.FewWitnesses, Count: reported, Of: wanted}
 	if len(w.withoutAgent) > 0 {
-		m.Detail = "no agent runs on " + strings.Join(firstOf(w.withoutAgent, 3), ", ")
+		c.Case, c.Others = cause.SomeLackAgents, strings.Join(firstOf(w.withoutAgent, 3), ", ")
 	}
-	return m
-}
-
-// agentlessSuffix returns the part of a message that names the members without an agent, or "".
-func (w Weighed) agentlessSuffix() string {
-	if len(w.withoutAgent) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("; %s cannot tell: no agent", strings.Join(firstOf(w.withoutAgent, 3), ", "))
+	return c
 }
 
 // findProblems returns the problems of a member, from its witnesses and from its own running operations.
@@ -162,8 +151,7 @@ func (m *MemberHealth) busyReasons(need Need) []HealthReason {
 	if len(m.Works) == 0 || m.Look < need.Look {
 		return nil
 	}
-	return []HealthReason{{"busy", fmt.Sprintf("%s is at work: %s", m.displayName(), describeWorks(m.Works)),
-		wording.Message{Code: wording.Busy, Node: m.displayName(), Detail: describeWorks(m.Works)}}}
+	return []HealthReason{{Code: "busy", Cause: cause.Cause{Code: cause.Busy, Node: m.nodeOrAddress(), Detail: describeWorks(m.Works)}}}
 }
 
 // neverStarted reports whether a node is enrolled but not yet a member. Its Cassandra has never started, so it has no host ID
@@ -171,6 +159,13 @@ func (m *MemberHealth) busyReasons(need Need) []HealthReason {
 func (m MemberHealth) neverStarted() bool { return m.Node != "" && m.HostID == "" }
 
 func (m *MemberHealth) isInRing() bool { return !m.neverStarted() && !m.Outside }
+
+func (m MemberHealth) nodeOrAddress() string {
+	if m.Node != "" {
+		return m.Node
+	}
+	return m.displayName()
+}
 
 func (m MemberHealth) displayName() string {
 	switch {
@@ -193,8 +188,9 @@ func (m MemberHealth) freshWitnesses(need Need) []Witness {
 
 // reportProblems returns each problem that the witnesses report about a member.
 func (m MemberHealth) reportProblems(witnesses []Witness, excused map[string]bool) (out []HealthReason) {
-	say := func(code string, shown wording.Code, text, node, others string) {
-		out = append(out, HealthReason{code, fmt.Sprintf(text, node, others), wording.Message{Code: shown, Node: node, Others: others}})
+	say := func(code string, c cause.Cause) {
+		c.Node = m.nodeOrAddress()
+		out = append(out, HealthReason{Code: code, Cause: c})
 	}
 
 	var down, lack, moving, failed []string
@@ -218,24 +214,24 @@ func (m MemberHealth) reportProblems(witnesses []Witness, excused map[string]boo
 		}
 	}
 	if len(down) > 0 {
-		say("replica-down", wording.SeenDown, "%s is down in the eyes of %s", m.displayName(), strings.Join(firstOf(down, 3), ", "))
+		say("replica-down", cause.Cause{Code: cause.SeenDown, Others: strings.Join(firstOf(down, 3), ", ")})
 	}
 	if len(lack) > 0 {
-		say("member-unseen", wording.NotListed, "%s is no member in the eyes of %s", m.displayName(), strings.Join(firstOf(lack, 3), ", "))
+		say("member-unseen", cause.Cause{Code: cause.NotListed, Others: strings.Join(firstOf(lack, 3), ", ")})
 	}
 	if len(moving) > 0 {
-		say("ring-moving", wording.AsStored, "%s is not normal: %s", m.displayName(), strings.Join(firstOf(moving, 3), ", "))
+		say("ring-moving", cause.Cause{Code: cause.NotNormal, Detail: strings.Join(firstOf(moving, 3), ", ")})
 	}
 	if len(failed) > 0 {
-		say("quorum-failed", wording.AsStored, "a range of %s could not be read: %s", m.displayName(), strings.Join(firstOf(failed, 3), "; "))
+		say("quorum-failed", cause.Cause{Code: cause.RangeUnread, Detail: strings.Join(firstOf(failed, 3), "; ")})
 	}
 	return out
 }
 
-func unprobedSuffix(ws []Witness) string {
+func whyUnprobed(ws []Witness) string {
 	for _, w := range ws {
 		if w.Unprobed != "" {
-			return fmt.Sprintf(" (%s: %s)", resource.Short(w.Node), w.Unprobed)
+			return resource.Short(w.Node) + ": " + w.Unprobed
 		}
 	}
 	return ""

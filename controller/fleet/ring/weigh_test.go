@@ -91,7 +91,7 @@ func TestAMissingWitnessLeadsToTheMembersWithoutAnAgent(t *testing.T) {
 		h.Members[2+i].Node, h.Members[2+i].Address = "", fmt.Sprint("host", i)
 	}
 
-	expectPhrase(t, "detail", h.Weigh(Need{}).Holds("a")[0].Shown.Detail, "host0, host1, host2, 1 more")
+	expectPhrase(t, "detail", h.Weigh(Need{}).Holds("a")[0].Cause.Others, "host0, host1, host2, 1 more")
 }
 
 func TestOnlyNodesWithANewComplaintAreAskedAgain(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -113,13 +114,11 @@ func (w window) includes(t time.Time) bool {
 // closedReason returns why no node may begin at t, and until when. It returns nil if nodes may begin.
 func (c calendar) closedReason(t time.Time) *Reason {
 	if t.Before(c.start) {
-		return &Reason{Code: "scheduled", Message: "it begins at " + formatTime(c.start), Until: c.start,
-			Remedy: "wait, or abort it and start it without --at"}
+		return &Reason{Code: "scheduled", Cause: cause.Cause{Code: cause.Scheduled, Time: c.start}, Until: c.start}
 	}
 	for _, b := range c.blackouts {
 		if !t.Before(b.from) && t.Before(b.to) {
-			return &Reason{Code: "blackout", Message: "nothing begins until " + formatTime(b.to) + " (blackout)", Until: b.to,
-				Remedy: "wait: it goes on by itself"}
+			return &Reason{Code: "blackout", Cause: cause.Cause{Code: cause.Blackout, Time: b.to}, Until: b.to}
 		}
 	}
 	if len(c.windows) == 0 {
@@ -132,11 +131,9 @@ func (c calendar) closedReason(t time.Time) *Reason {
 		}
 		texts = append(texts, w.text)
 	}
-	r := &Reason{Code: "window", Message: "outside of its windows (" + strings.Join(texts, "; ") + " UTC)",
-		Remedy: "wait: it goes on by itself"}
+	r := &Reason{Code: "window", Cause: cause.Cause{Code: cause.OutsideWindows, Detail: strings.Join(texts, "; ")}}
 	if next, ok := c.nextOpening(t); ok {
-		r.Until = next
-		r.Message += ", the next opens at " + formatTime(next)
+		r.Until, r.Cause.Case, r.Cause.Time = next, cause.WindowOpens, next
 	}
 	return r
 }

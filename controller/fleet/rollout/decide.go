@@ -7,41 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// Reason explains what a rollout is waiting for or why it stopped. Explain, why, refused claims and metrics all use the
-// same words.
-type Reason struct {
-	// Code is a stable kebab-case word.
-	Code string `json:"code"`
-	// Node is the affected node, or empty for all nodes.
-	Node    string `json:"node,omitempty"`
-	Message string `json:"message"`
-	// Remedy is what an operator can do, if anything.
-	Remedy string `json:"remedy,omitempty"`
-	// Obstacle is set for readers only, never in Apply.
-	Obstacle string `json:"obstacle,omitempty" doc:"set when only an operator can end it: the code of the node's obstacle"`
-	// NeedsPerson is set by migrations, which store no reasons.
-	NeedsPerson bool `json:"needsPerson,omitempty" doc:"a migration's wait that never ends by itself"`
-	// Except is a value for a rotation's --except, or a migration's --allow-client.
-	Except string `json:"except,omitempty" doc:"the exception that ends this wait; unseen stands for an unknown number of clients"`
-	// Shown holds the code and fields from which Worded makes the message for readers.
-	Shown wording.Message `json:"-"`
-	// Since is when the reason began. Until is when it ends by itself.
-	Since time.Time `json:"since,omitzero"`
-	Until time.Time `json:"until,omitzero"`
-}
-
-// OfRing reports whether the reason comes from the members' reports, so that a new health check may resolve it.
-func (r Reason) OfRing() bool {
-	return slices.Contains(ringCodes, r.Code)
-}
-
-var ringCodes = []string{"ring-known", "ring-no-views", "ring-few-views", "ring-views-differ", "ring-two-of-one",
-	"ring-joining", "ring-leaving", "ring-moving", "member-down", "agent-away", "member-unseen", "up", "settled", "replica-down",
-	"quorum-failed", "busy", "health-unknown", "health-unprobed"}
 
 // Phases of a node in a rollout.
 const (
@@ -100,6 +68,8 @@ type Facts struct {
 	Looked bool
 	// gone is true if a node no longer matches the plan and the rows do not reflect that yet.
 	gone bool
+	// storesReleasedNotes is true until the upgrade from 1.2.0 is finalized.
+	storesReleasedNotes bool
 }
 
 // Do is the kind of an Action.
@@ -188,31 +158,27 @@ func decide(f Facts) (Action, []Reason) {
 
 // stoppedReasons explains why a rollout is not running.
 func (f Facts) stoppedReasons() []Reason {
-	r := Reason{Code: f.State, Message: f.State + ": " + f.Note}
-	switch f.State {
-	case Paused:
-		r.Remedy = "`csm rollout resume` lets it go on"
-	case Halted:
-		r.Remedy = "fix the node that failed, then run `csm rollout resume --reason ...`; to give up, use `csm rollout abort` or " +
-			"`csm rollout rollback`"
-	case Aborting:
-		r.Remedy = "wait: what is on the move ends first"
-	}
-	return []Reason{r}
+	codes := map[string]cause.Code{Paused: cause.RolloutPaused, Halted: cause.RolloutHalted, Aborting: cause.RolloutAborting}
+	return []Reason{{Code: f.State, Cause: cause.Cause{Code: cmp.Or(codes[f.State], cause.RolloutEnded), State: f.State, Detail: f.Note}}}
 }
 
 // haltReason returns why the rollout must halt for an operator, or "" if it may continue.
 func (f Facts) haltReason() string {
+	broken, overBudget := "the change and its rollback both failed on %s: %s", "%s failed, and the plan allows %s%s"
+	if f.storesReleasedNotes {
+		broken, overBudget = "%s could go neither forward nor back: %s", "%s failed, and the plan bears %s%s"
+	}
+
 	for _, n := range f.Nodes {
 		switch {
 		case n.Broken:
-			return fmt.Sprintf("%s could go neither forward nor back: %s", resource.Short(n.Name), n.Detail)
+			return fmt.Sprintf(broken, resource.Short(n.Name), n.Detail)
 		case n.Phase == Failed && n.Canary:
 			return fmt.Sprintf("the canary %s failed: %s", resource.Short(n.Name), n.Detail)
 		}
 	}
 	if f.Failures > f.Spec.FailureBudget {
-		return fmt.Sprintf("%s failed, and the plan bears %s%s", describeCount(f.Failures, "node"),
+		return fmt.Sprintf(overBudget, describeCount(f.Failures, "node"),
 			describeCount(f.Spec.FailureBudget, "failure"), f.failureSuffix())
 	}
 	return ""
@@ -275,23 +241,17 @@ func (f Facts) inFlight() (k int) {
 // inFlightReasons describes the nodes that have begun and not finished.
 func (f Facts) inFlightReasons() (out []Reason) {
 	for _, n := range f.Nodes {
-		r := Reason{Node: n.Name, Since: n.Since}
+		r := Reason{Node: n.Name, Since: n.Since, Cause: cause.Cause{Node: n.Name}}
 		switch n.Phase {
 		case Told:
-			r.Code, r.Message = "told", fmt.Sprintf("%s has been told and has not claimed its move yet", resource.Short(n.Name))
-			r.Shown = wording.Message{Code: wording.NotBegun, Node: resource.Short(n.Name), Detail: cmp.Or(n.Unable, n.Detail)}
-			r.Message += n.delaySuffix()
+			r.Code, r.Cause.Code, r.Cause.Detail = "told", cause.NotBegun, cmp.Or(n.Unable, n.Detail)
 		case Moving:
-			r.Code, r.Message = "moving", resource.Short(n.Name)+" is on the move"
-			r.Shown = messageAbout(wording.Changing, n.Name)
+			r.Code, r.Cause.Code = "moving", cause.Changing
 			if !n.Waits.IsZero() {
-				r.Shown.Code = wording.AwaitsReload
-				r.Message, r.Until = r.Message+": its files are written and wait for Cassandra's own look at them", n.Waits
+				r.Cause.Code, r.Until = cause.AwaitsReload, n.Waits
 			}
 		case Unproved:
-			r.Code, r.Message = "unproved", resource.Short(n.Name)+" has moved and is not proved yet"
-			r.Shown = messageAbout(wording.Unverified, n.Name)
-			r.Remedy = fmt.Sprintf("see why with `csm node get %s`", resource.Short(n.Name))
+			r.Code, r.Cause.Code = "unproved", cause.Unverified
 		default:
 			continue
 		}
@@ -301,17 +261,6 @@ func (f Facts) inFlightReasons() (out []Reason) {
 		out = append(out, r)
 	}
 	return out
-}
-
-// delaySuffix says why a node that was told has not claimed, if that is known.
-func (n Node) delaySuffix() string {
-	switch {
-	case n.Unable != "":
-		return ": " + n.Unable
-	case n.Detail != "":
-		return "; the last time: " + n.Detail
-	}
-	return ""
 }
 
 // claimReasons returns the reasons for which a claim by a node in phase Told would be refused now.
@@ -343,20 +292,16 @@ func (f Facts) bakeReasons(wave int) []Reason {
 	if !f.Now.Before(end) {
 		return nil
 	}
-	return []Reason{{Code: "baking", Message: "the wave before rests until " + end.UTC().Format("15:04:05 UTC"), Since: last,
-		Until: end, Remedy: "wait: it goes on by itself", Shown: wording.Message{Code: wording.Baking, Time: end}}}
+	return []Reason{{Code: "baking", Cause: cause.Cause{Code: cause.Baking, Time: end}, Since: last, Until: end}}
 }
 
 // heldReasons returns why a node cannot begin although it is its turn.
 func (n Node) heldReasons() []Reason {
 	switch {
 	case n.Frozen != "":
-		return []Reason{{Code: "frozen", Node: n.Name, Message: n.Frozen,
-			Remedy: fmt.Sprintf("`csm node unfreeze %s --reason ...` when it is no longer needed", resource.Short(n.Name))}}
+		return []Reason{NodeReason("frozen", n.Name, cause.Cause{Code: cause.NodeFrozen, Detail: n.Frozen})}
 	case n.Unable != "":
-		return []Reason{{Code: "agent", Node: n.Name, Message: fmt.Sprintf("%s cannot move: %s", resource.Short(n.Name), n.Unable),
-			Remedy: fmt.Sprintf("see `csm node get %s`; if it does not come back: `csm node remove %s --reason ...`",
-				resource.Short(n.Name), resource.Short(n.Name))}}
+		return []Reason{NodeReason("agent", n.Name, cause.Cause{Code: cause.AgentUnable, Detail: n.Unable})}
 	}
 	return n.Ring
 }
@@ -369,7 +314,7 @@ var gates = []gate{
 	func(f Facts) []Reason {
 		c, err := calendarOf(f.Spec)
 		if err != nil {
-			return []Reason{{Code: "calendar", Message: err.Error()}}
+			return []Reason{{Code: "calendar", Cause: cause.Cause{Code: cause.BadCalendar, Detail: err.Error()}}}
 		}
 		if r := c.closedReason(f.Now); r != nil {
 			return []Reason{*r}
@@ -392,10 +337,7 @@ var gates = []gate{
 		}
 		for _, n := range f.Nodes {
 			if n.Fallen && n.Phase == Proved {
-				out = append(out, Reason{Code: "fell-back", Node: n.Name, Shown: messageAbout(wording.ChangedAgain, n.Name),
-					Message: fmt.Sprintf("%s was proved in this rollout, and what it has now was not", resource.Short(n.Name)),
-					Remedy: fmt.Sprintf("see what changed its files: `csm node get %s`; a restored machine proves itself again or is renewed",
-						resource.Short(n.Name))})
+				out = append(out, NodeReason("fell-back", n.Name, cause.Cause{Code: cause.ChangedAgain}))
 			}
 		}
 		return out
@@ -414,8 +356,7 @@ func unavailableGate(f Facts) []Reason {
 	out := slices.Clone(f.Down)
 	for _, n := range f.Nodes {
 		if n.Phase == Unproved && !slices.ContainsFunc(out, func(r Reason) bool { return r.Node == n.Name }) {
-			out = append(out, Reason{Code: "unproved", Node: n.Name, Since: n.Since, Shown: messageAbout(wording.Unverified, n.Name),
-				Message: resource.Short(n.Name) + " has moved and is not proved yet"})
+			out = append(out, Reason{Code: "unproved", Node: n.Name, Since: n.Since, Cause: cause.Cause{Code: cause.Unverified, Node: n.Name}})
 		}
 	}
 	if len(out) <= f.Spec.MaxUnavailable {

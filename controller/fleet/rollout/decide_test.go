@@ -21,7 +21,7 @@ func three(phases ...string) []Node {
 
 func TestWhatComesNextIsDecidedByTheFactsAlone(t *testing.T) {
 	t.Parallel()
-	down := []Reason{{Code: "member-down", Node: "tenants/default/clusters/prod/nodes/n3", Message: "prod/n3 is down"}}
+	down := []Reason{{Code: "member-down", Node: "tenants/default/clusters/prod/nodes/n3"}}
 	tests := []struct {
 		name    string
 		facts   Facts

@@ -1,20 +1,19 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // sources holds the rows from which Facts was built.
@@ -105,7 +104,7 @@ func (f *Facts) readHealth(ctx context.Context, q state.Querier, r row) error {
 			case x.Code == "health-unknown" && (need.Look == 0 || begun): // no agent reports health, or it was checked when the wave began
 			case f.Spec.waives(x.Code):
 			default:
-				n.Ring = append(n.Ring, Reason{Code: x.Code, Node: n.Name, Message: x.Text, Shown: x.Shown, Remedy: remedies[x.Code]})
+				n.Ring = append(n.Ring, Reason{Code: x.Code, Node: n.Name, Cause: x.Cause})
 			}
 		}
 	}
@@ -235,7 +234,8 @@ func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []m
 		return err
 	}
 	if z != nil {
-		f.Freeze = &Reason{Code: "frozen", Message: z.Describe(), Remedy: z.Remedy(), Since: z.Since, Until: z.Until}
+		f.Freeze = &Reason{Code: "frozen", Since: z.Since, Until: z.Until,
+			Cause: cause.Cause{Code: cause.Frozen, Detail: z.Describe(), Advice: z.Remedy()}}
 	}
 	ring, err := ring.Of(ctx, q, f.Spec.Cluster)
 	if err != nil {
@@ -249,14 +249,13 @@ func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []m
 // addRingReasons turns the ring's membership and the agents' own status into reasons. It is pure.
 func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
 	for _, d := range r.Doubts {
-		f.Unknown = append(f.Unknown, Reason{Code: "ring-" + d.Code, Message: d.Message, Shown: d.Shown, Remedy: remedies["ring-"+d.Code]})
+		f.Unknown = append(f.Unknown, Reason{Code: "ring-" + d.Code, Cause: d.Cause})
 	}
 	byName := standingOf(nodes)
 	for _, m := range r.Members {
 		name := m.Node
-		who := m.Address
-		if name != "" {
-			who = resource.Short(name)
+		reason := func(code string, why cause.Code) Reason {
+			return Reason{Code: code, Node: name, Cause: cause.Cause{Code: why, Node: cmp.Or(name, m.Address), State: m.State}}
 		}
 		n, known := byName[name]
 		if !m.Up || known && !(n.Running && n.Connected) {
@@ -267,21 +266,13 @@ func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
 		case f.Spec.isAutomatic() && !known && slices.Contains(f.Spec.Aside, m.HostID):
 		case f.Spec.isAutomatic() && known && n.Agent == record.Revoked && (!m.Up || slices.Contains(f.Spec.Aside, m.HostID)):
 		case m.State != "normal" && m.State != "unknown" && !f.Spec.waives("ring-"+m.State):
-			f.Unsettled = append(f.Unsettled,
-				Reason{Code: "ring-" + m.State, Node: name, Message: fmt.Sprintf("%s is %s", who, m.State),
-					Remedy: "wait until it is done: `nodetool status` on any node"})
+			f.Unsettled = append(f.Unsettled, reason("ring-"+m.State, cause.ChangingRanges))
 		case !m.Up:
-			f.Down = append(f.Down, Reason{Code: "member-down", Node: name, Message: fmt.Sprintf("%s is down as its peers see it", who),
-				Remedy: "start it. Gone for good: `nodetool removenode`. Or bear it: a plan with `--max-unavailable 1`"})
+			f.Down = append(f.Down, reason("member-down", cause.MemberDown))
 		case known && !n.Running:
-			f.Down = append(f.Down,
-				Reason{Code: "member-down", Node: name, Message: fmt.Sprintf("Cassandra on %s does not run, its agent says", who),
-					Remedy: "start it", Shown: messageAbout(wording.Stopped, name)})
+			f.Down = append(f.Down, reason("member-down", cause.Stopped))
 		case known && !n.Connected:
-			f.Down = append(f.Down,
-				Reason{Code: "agent-away", Node: name, Shown: messageAbout(wording.AgentAway, name),
-					Message: fmt.Sprintf("the agent of %s is not connected, so nobody tells whether it is up", who),
-					Remedy:  "start the agent, or see why it cannot reach a controller"})
+			f.Down = append(f.Down, reason("agent-away", cause.AgentAway))
 		}
 	}
 }
@@ -305,13 +296,9 @@ func (f *Facts) addOutsideMoves(nodes []move.Standing) {
 		switch {
 		case n.Claim != nil && !isFirstInstall(n):
 			f.Outside = append(f.Outside, Reason{Code: "other-moves", Node: n.Node, Since: n.Claim.Since, Until: n.Claim.Until,
-				Message: resource.Short(n.Node) + " is on the move, and not by this rollout", Remedy: "wait: one by one",
-				Shown: messageAbout(wording.ChangingOutside, n.Node)})
+				Cause: cause.Cause{Code: cause.ChangingOutside, Node: n.Node}})
 		case unproved && !slices.Contains(f.Spec.Aside, n.Node):
-			f.Outside = append(f.Outside,
-				Reason{Code: "other-unproved", Node: n.Node, Shown: messageAbout(wording.UnverifiedOutside, n.Node),
-					Message: resource.Short(n.Node) + " has moved, not by this rollout, and is not proved",
-					Remedy:  fmt.Sprintf("see why with `csm node get %s`", resource.Short(n.Node))})
+			f.Outside = append(f.Outside, NodeReason("other-unproved", n.Node, cause.Cause{Code: cause.UnverifiedOutside}))
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
 		return false, err
 	}
 	if reasons := claimBlockers(f, m.Node); len(reasons) > 0 {
-		return false, fault.New(fault.Refused, "wave-busy", "rollout %s: %s", shortName(r.name), describeReasons(Worded(m.Cluster, reasons))).
+		return false, fault.New(fault.Refused, "wave-busy", "rollout %s: %s", shortName(r.name), Describe(reasons)).
 			Do("wait: `csm rollout explain %s` says what for", shortName(r.name))
 	}
 	return true, nil
@@ -100,14 +100,15 @@ func claimBlockers(f Facts, node string) []Reason {
 	return reasons
 }
 
-func describeReasons(reasons []Reason) string {
+// Describe joins the messages of the first three reasons.
+func Describe(reasons []Reason) string {
 	var out []string
 	for i, r := range reasons {
 		if i == 3 {
 			out = append(out, "and more")
 			break
 		}
-		out = append(out, r.Message)
+		out = append(out, r.Cause.Message())
 	}
 	return strings.Join(out, "; ")
 }

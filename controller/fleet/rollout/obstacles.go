@@ -7,16 +7,14 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// The functions in this file are only for readers. Apply stores and returns the messages of decide, which must be the
-// same in every release.
+// The functions in this file are only for readers. They find causes that no decision needs.
 
 // Explain is like Get, but names the root cause in each reason that needs an operator. Those reasons come first.
 func Explain(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error) {
@@ -39,15 +37,14 @@ func Explain(ctx context.Context, q state.Querier, name string, now time.Time) (
 	if err := addFailedProofs(ctx, q, r.Spec.Cluster, r.Awaits); err != nil {
 		return r, err
 	}
-	r = r.worded()
-	r.Awaits = withObstacles(r.Awaits, r.Spec.Kind, obstacles)
+	r.Awaits = Worded(r.Spec.Cluster, withObstacles(r.Awaits, r.Spec.Kind, obstacles))
 	return r, nil
 }
 
 // addFailedProofs gives the cause to each reason whose node the neighbours have failed to verify.
 func addFailedProofs(ctx context.Context, q state.Querier, cluster string, reasons []Reason) error {
 	for i, r := range reasons {
-		if r.Shown.Code != wording.Changing { // a probe is expected to fail until Cassandra's own reload
+		if r.Cause.Code != cause.Changing { // a probe is expected to fail until Cassandra's own reload
 			continue
 		}
 
@@ -56,17 +53,14 @@ func addFailedProofs(ctx context.Context, q state.Querier, cluster string, reaso
 			return fmt.Errorf("read the proofs of %s: %w", r.Node, err)
 		}
 		if why != "" {
-			reasons[i].Shown.Detail = why
-			reasons[i].Remedy = "correct that, or the change fails; `csm node moves " + resource.Short(r.Node) + "` lists the attempts"
+			reasons[i].Cause.Code, reasons[i].Cause.Detail = cause.ProofFails, why
 		}
 	}
 	return nil
 }
 
 // HasFailedProof reports whether Explain has found a failed probe as the cause of this wait.
-func (r Reason) HasFailedProof() bool {
-	return r.Shown.Code == wording.Changing && r.Shown.Detail != ""
-}
+func (r Reason) HasFailedProof() bool { return r.Cause.Code == cause.ProofFails }
 
 func waitsForAgent(r Reason) bool {
 	return r.Node != "" && slices.Contains([]string{"told", "agent", "frozen", "unproved", "other-unproved"}, r.Code)
@@ -78,7 +72,7 @@ func withObstacles(reasons []Reason, kind string, obstacles map[string][]fleet.O
 	var first, rest []Reason
 	for _, r := range reasons {
 		if o := obstacleTo(kind, obstacles[r.Node]); o != nil && waitsForAgent(r) {
-			r.Obstacle, r.Message, r.Remedy = o.Code, resource.Short(r.Node)+" is blocked: "+o.Message, o.Remedy
+			r.Obstacle, r.Cause = o.Code, cause.Cause{Code: cause.NodeObstacle, Node: r.Node, Detail: o.Message, Advice: o.Remedy}
 		} else if r.Code == "frozen" && r.Node == "" && r.Until.IsZero() {
 			r.Obstacle = "frozen"
 		}
@@ -131,7 +125,7 @@ func explainPlan(ctx context.Context, q state.Querier, now time.Time, p Plan, re
 			}
 		}
 	}
-	p.Now = withObstacles(Worded(p.Cluster, p.Now), p.Kind, obstacles)
+	p.Now = Worded(p.Cluster, withObstacles(p.Now, p.Kind, obstacles))
 	return p, nil
 }
 

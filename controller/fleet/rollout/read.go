@@ -232,7 +232,8 @@ func (r *Rollouts) List(ctx context.Context, cluster string, limit int) (out []R
 			if verr != nil {
 				return verr
 			}
-			out = append(out, v.worded())
+			v.Awaits = Worded(v.Spec.Cluster, v.Awaits)
+			out = append(out, v)
 		}
 		return err
 	})

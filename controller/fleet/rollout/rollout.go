@@ -19,10 +19,8 @@ import (
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -181,7 +179,7 @@ func New(read Reader, log state.Log, clock clockwork.Clock) *Rollouts {
 func (r *Rollouts) propose(ctx context.Context, cluster, actor, reason string, c proto.Message) (*clusterv1.RolloutReply, error) {
 	reply, err := state.Reply[*clusterv1.RolloutReply](ctx, r.log,
 		state.Proposal{Command: c, Actor: actor, Tenant: resource.Segment(cluster, "tenants"), Reason: reason})
-	return reply, wording.RolloutRefusals.Reword(err)
+	return reply, err
 }
 
 // Plan builds a plan from this controller's state. It changes nothing.

@@ -21,17 +21,15 @@ func decideStart(in *state.Deciding, c *clusterv1.StartRollout) (*resultsv1.Roll
 	case s.Owner != "":
 		return nil, fault.New(fault.Refused, "owned", "a rollout of %s is begun by it alone", s.Owner).Do("use `csm rotation`")
 	case s.Kind != Renew:
-		return nil, fault.New(fault.Refused, "step-of-rotation",
-			"a rollout of kind %s is a step of a rotation, which proves what must be proved before", s.Kind).Do("use `csm rotation plan`")
+		return nil, fault.New(fault.Refused, "step-of-rotation", "only a rotation can start a rollout of this kind").Do("use `csm rotation plan`")
 	}
 	p, nodes, err := planOf(in, s, nil)
 	if err != nil {
 		return nil, err
 	}
 	if p.Hash != hex.EncodeToString(c.PlanHash) {
-		return nil, fault.New(fault.Stale, "plan-stale",
-			"the plan is no longer what would be done: nodes, stores or their generations are others by now").
-			Do("make it again with `csm rollout plan`, look at it, then start that")
+		return nil, fault.New(fault.Stale, "plan-stale", "the plan is outdated: the cluster's nodes or stores have changed").
+			Do("run `csm rollout plan` again, and start the new plan")
 	}
 	return startOf(in, p, nodes)
 }

@@ -29,6 +29,7 @@ func decideStep(in *state.Deciding, r row) (*resultsv1.RolloutStep, error) {
 	if err != nil {
 		return nil, err
 	}
+	f.storesReleasedNotes = !in.InForce(state.Release13)
 	return stepOf(r, f, from), nil
 }
 

@@ -171,7 +171,7 @@ func withdrawUnclaimed(a *state.Apply, r *row) error {
 // from their previous authority. Previous keys are not reused.
 func rollback(a *state.Apply, r *row, note string) error {
 	if r.spec.Kind == Trust || r.spec.Kind == Shrink || r.spec.Kind == Back {
-		return fault.New(fault.Refused, "no-rollback", "a rollout of kind %s goes back by the rotation that it is a step of", r.spec.Kind).
+		return fault.New(fault.Refused, "no-rollback", "a rollout of this kind rolls back only with its rotation").
 			Do("use `csm rotation rollback`")
 	}
 	if r.back {

@@ -48,7 +48,8 @@ func (m machine) decideAdvance(in *state.Deciding, c *clusterv1.AdvanceRotation)
 		if next.Next.Ended() && r.isAutomatic() {
 			err = d.forgetEvicted()
 		}
-		d.enterPhase(next.Next, fmt.Sprintf("every gate of %s holds: %s begins", r.phase, next.Next))
+		d.enterPhase(next.Next,
+			fmt.Sprintf(in.Sentence("all checks of phase %s passed; the phase is now %s", "every gate of %s holds: %s begins"), r.phase, next.Next))
 	case Cycle:
 		err = d.closeLinks(v, next)
 	}
@@ -83,7 +84,8 @@ func (d *decider) beginWaves(w rollout.Spec, v View, raised []move.Request) erro
 	d.saveRow()
 
 	if first != "" {
-		d.addEvent("%s goes first (%s); the others follow when its clients have connected anew", shortName(first), shortName(d.r.rollout))
+		d.addEvent("%s goes first (%s); %s", shortName(first), shortName(d.r.rollout),
+			d.in.Sentence("the other nodes follow when its clients have reconnected", "the others follow when its clients have connected anew"))
 	} else {
 		d.addEvent("waves begin: %s for %d nodes (%s)", w.Kind, len(nodes), shortName(d.r.rollout))
 	}

@@ -73,9 +73,8 @@ func (m machine) decideSetAside(in *state.Deciding, c *clusterv1.SetAsideMember)
 		return nil, fault.New(fault.Stale, "other-incarnation", "%.200q is at incarnation %d, not %d", c.Member,
 			x.Incarnation, c.Incarnation).Do("look again: `csm rotation explain`")
 	case x.Up && !x.isRevoked:
-		return nil, fault.New(fault.Refused, "member-up",
-			"%.200q is up: a member that serves cannot be left out, it would lose its peers", c.Member).
-			Do("let it take the new trust: `csm why NODE`; or stop its Cassandra first")
+		return nil, fault.New(fault.Refused, "member-up", "a running node cannot be set aside, because it would lose the connections to its peers").
+			Do("see what delays it with `csm why NODE`, or stop its Cassandra first")
 	}
 
 	d.add(&effect{Kind: &resultsv1.RotationEffect_Aside_{
@@ -205,7 +204,7 @@ func (r row) moveRequest(m Member, s Store) move.Request {
 	case !alone:
 	case leaves && old(phases.After):
 		return leaf(r.after)
-	case r.phase.Undo() && r.kind == Takeover && s.Kept && !s.Stays && s.Gone == "" && s.Leaf != phases.Before:
+	case r.phase.Undo() && r.kind == Takeover && s.Kept && !s.Stays && s.Gone == nil && s.Leaf != phases.Before:
 		return move.Request{Move: agentv1.MoveKind_MOVE_KIND_GIVE_BACK}
 	case r.phase.Undo() && r.kind != Takeover && old(phases.Before):
 		return leaf(r.before)

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 )
 
 // keepLeafException returns the name of the exception that lets a member keep our leaf when a take-over is rolled back.
@@ -27,8 +27,7 @@ func (s *viewLoader) setRestoreFields(x *Store, st move.StoreStanding, p move.Pr
 	x.Kept = st.Kept
 	x.Stays = !st.Kept && !st.Theirs
 	if st.Kept && p.Kept != nil {
-		stored, shown := p.Kept.Gone(s.now, needsAnchor)
-		x.Gone, x.shownGone = stored, shown.Or(stored)
+		x.Gone = p.Kept.Gone(s.now, needsAnchor)
 	}
 }
 
@@ -42,14 +41,14 @@ func withPreviousAnchor(anchors [][]byte, k *move.PreviousLeaf) [][]byte {
 	return append(anchors, k.Anchor)
 }
 
-// missingPreviousAnchor returns a message about the first of the previous leaves' anchors that a store lacks, or "" if it has them all.
-func missingPreviousAnchor(p move.Proven, anchors [][]byte) string {
+// lacksAnchor reports whether a store lacks one of the anchors.
+func lacksAnchor(p move.Proven, anchors [][]byte) bool {
 	for _, a := range anchors {
 		if !p.Holds(a) {
-			return fmt.Sprintf("its truststore lacks the anchor %.12x, which certificates of before lead to", a)
+			return true
 		}
 	}
-	return ""
+	return false
 }
 
 // keptGate checks that every agent still has the leaf to restore, with enough lifetime left.
@@ -59,13 +58,12 @@ func keptGate(v View, who string) (out []Reason) {
 	}
 	for _, m := range v.Members {
 		for _, s := range m.Stores {
-			if who != "" && m.Node != who || s.Gone == "" || s.Stays || s.Leaf == phases.Before {
+			if who != "" && m.Node != who || s.Gone == nil || s.Stays || s.Leaf == phases.Before {
 				continue
 			}
-			out = append(out, Reason{Node: m.Name, Message: "store " + s.Name + ": " + s.Gone,
-				Shown: wording.Message{Code: wording.CannotRestore, Store: s.Name, Detail: s.shownGone},
-				Remedy: "let it keep the certificate of ours, which all trust: add --except " + keepLeafException(m) +
-					" and --reason to `csm rotation rollback` or `resume`; or go on to the end"})
+			r := m.reason(cause.Cause{Code: cause.CannotRestore, Store: s.Name, Detail: s.Gone.Message(), Except: keepLeafException(m)})
+			r.Except = r.Cause.Except
+			out = append(out, *r)
 		}
 	}
 	return out
@@ -80,15 +78,10 @@ func trustedBeforeGate(v View, who string) []Reason {
 	return eachMember(func(_ View, m Member) *Reason {
 		for _, s := range m.Stores {
 			switch {
-			case s.LacksBefore != "":
-				return &Reason{Message: "store " + s.Name + ": " + s.LacksBefore,
-					Shown:  wording.Message{Code: wording.LacksPreviousCA, Store: s.Name},
-					Remedy: "put that anchor into its truststore, or take the node out of the ring; else go on to the end"}
+			case s.LacksBefore:
+				return m.reason(cause.Cause{Code: cause.LacksPreviousCA, Store: s.Name})
 			case s.Leaf == phases.Unknown && !s.Moving && m.Up && m.Node != who: // the rollback may be the repair for a node that is cut off
-				return &Reason{Message: "store " + s.Name +
-					": no neighbour has proved what it serves, so it is not known which truststore it has loaded",
-					Shown:  wording.Message{Code: wording.LeafUnverified, Store: s.Name},
-					Remedy: "see `csm why NODE`"}
+				return m.reason(cause.Cause{Code: cause.LeafUnverified, Store: s.Name})
 			}
 		}
 		return nil

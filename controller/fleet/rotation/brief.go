@@ -37,7 +37,7 @@ func (g MoveGuard) allowsBySubset(ctx context.Context, q state.Querier, now time
 	if step != "" && step != r.claimStep() { // the subset was chosen for the gates of claimStep
 		return false, nil
 	}
-	if g.checkClaim(r, v, x, mv, explainGates) != nil {
+	if g.checkClaim(r, v, x, mv) != nil {
 		return false, nil
 	}
 	if step != StepLeaf { // no other step waits for clients

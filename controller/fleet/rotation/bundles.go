@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
@@ -184,14 +185,11 @@ func bundleTrustGate(v View, _ string) []Reason {
 func bundlesGate(v View, _ string) []Reason { return bundleReasons(v, v.Bundles) }
 
 func bundleReasons(v View, bundles []Bundle) (out []Reason) {
-	verb := "resume"
-	if v.Phase == phases.Reissued {
-		verb = "retire"
-	}
 	for _, b := range bundles {
 		if !b.Named {
-			out = append(out, Reason{Node: b.Name, Message: "would break: " + b.Detail,
-				Remedy: fmt.Sprintf("%s; or let it break: `csm rotation %s --except %s --reason ...`", b.remedy, verb, b.Name)})
+			r := b.reason(cause.BundleBreaks, v.Phase)
+			r.Cause.Advice = b.remedy
+			out = append(out, r)
 		}
 	}
 	return out

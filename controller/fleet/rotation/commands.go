@@ -27,7 +27,7 @@ func (m machine) decideStart(in *state.Deciding, c *clusterv1.StartRotation) (*r
 		return nil, err
 	}
 	if !bytes.Equal(p.computeHash(), c.PlanHash) {
-		return nil, errStalePlan("members, ports, clients or anchors are others now")
+		return nil, errStalePlan("nodes, ports, clients or trusted CAs")
 	}
 
 	r.reason, r.planHash, r.bake = c.Reason, c.PlanHash, time.Duration(c.BakeMs)*time.Millisecond
@@ -38,7 +38,7 @@ func (m machine) decideStart(in *state.Deciding, c *clusterv1.StartRotation) (*r
 func (m machine) planStart(in *state.Deciding, w Wanted) (RotationPlan, row, error) {
 	p, r, err := newViewLoader(in.Context(), in.Querier(), in.Now, row{cluster: w.Cluster}).buildPlan(w, m.gates)
 	if err == nil && len(p.Blockers) > 0 {
-		err = View{}.refusal(w.Cluster, p.Blockers)
+		err = explainGates(w.Cluster, p.Blockers)
 	}
 	return p, r, err
 }
@@ -71,7 +71,12 @@ func (m machine) start(in *state.Deciding, r row, exceptions []string) (*result,
 	if err == nil {
 		_, err = d.addExceptions(v, exceptions, r.reason)
 	}
-	d.addEvent("started (%s, %s to %s%s): %s", r.kind, shortName(r.before), shortName(r.newSigner()), r.emergencySuffix(), r.reason)
+
+	what := fmt.Sprintf("(%s, %s to %s%s)", r.kind, shortName(r.before), shortName(r.newSigner()), r.emergencySuffix())
+	if r.kind == Takeover {
+		what = d.in.Sentence("the take-over by "+shortName(r.newSigner()), what)
+	}
+	d.addEvent("started %s: %s", what, r.reason)
 	return d.result, err
 }
 
@@ -82,7 +87,7 @@ func (m machine) decideControl(in *state.Deciding, c *clusterv1.ControlRotation)
 		return nil, err
 	}
 	if len(c.Exceptions) > 0 && c.Verb == "pause" {
-		return nil, fault.New(fault.Invalid, "bad-exceptions", "nothing is waited for while it is paused, so nothing is named").
+		return nil, fault.New(fault.Invalid, "bad-exceptions", "a pause takes no exceptions").
 			Do("`csm rotation resume --except ID --reason ...`")
 	}
 
@@ -135,10 +140,10 @@ func (d *decider) rollback(exceptions []string, reason string) error {
 	r := d.r
 	switch {
 	case r.phase == phases.Retire:
-		return fault.New(fault.Refused, "retired", "anchors of the CA before are withdrawn already: a leaf of it may be refused by a peer").
-			Do("go on to the end; to return to that CA, start a rotation to it")
+		return fault.New(fault.Refused, "retired", "the rotation cannot roll back, because nodes may have stopped trusting the old CA").
+			Do("let the rotation finish; to return to the old CA, start a new rotation to it")
 	case r.phase.Undo():
-		return fault.New(fault.Conflict, "undoing", "the rotation is on its way back already")
+		return fault.New(fault.Conflict, "undoing", "the rotation is already rolling back").Do("follow it with `csm rotation status`")
 	case reason == "":
 		return fault.NoReason()
 	}
@@ -172,7 +177,7 @@ func (d *decider) rollback(exceptions []string, reason string) error {
 	if r.kind == Rekey && r.before == r.after {
 		d.enterPhase(phases.RolledBack, "rolled back: leaves of both issuers chain to the same root, none has to change: "+reason)
 	} else {
-		d.enterPhase(phases.Undoing, "turned round: "+reason)
+		d.enterPhase(phases.Undoing, d.in.Sentence("rollback started: ", "turned round: ")+reason)
 	}
 	return nil
 }
@@ -185,7 +190,7 @@ func (m machine) decideRetire(in *state.Deciding, c *clusterv1.RetireRotation) (
 		return nil, err
 	case d.r.phase != phases.Reissued:
 		return nil, fault.New(fault.Refused, "rotation-phase",
-			"the rotation is in phase %s: the CA before goes only when every member is proved without it", d.r.phase).
+			"the old CA can be retired only in phase reissued, when every node serves a certificate of the new CA").
 			Do("see `csm rotation explain`")
 	case c.Reason == "":
 		return nil, fault.NoReason()
@@ -196,7 +201,7 @@ func (m machine) decideRetire(in *state.Deciding, c *clusterv1.RetireRotation) (
 		return nil, err
 	}
 	if p := retirePlan(d.r, v, m.gates); p.Hash != hex.EncodeToString(c.PlanHash) {
-		return nil, errStalePlan("members, ports or clients are others now")
+		return nil, errStalePlan("nodes, ports or clients")
 	}
 	named, err := d.addExceptions(v, c.Exceptions, c.Reason)
 	if err != nil {
@@ -219,13 +224,20 @@ func (d *decider) addExceptions(v View, names []string, reason string) (View, er
 
 	for _, x := range names {
 		d.add(&effect{Kind: &resultsv1.RotationEffect_Exception_{Exception: &resultsv1.RotationEffect_Exception{Name: x, Reason: reason}}})
-		event := "not waited for any more: " + x
-		if x == ExceptClosing {
-			event = "old internode connections are left to a rolling restart"
-		}
-		d.addEvent("%s: %s", event, reason)
+		d.addEvent("%s: %s", d.describeException(x), reason)
 	}
 	return withExceptions(v, names)
+}
+
+func (d *decider) describeException(name string) string {
+	text := "stopped waiting for " + name
+	switch name {
+	case ExceptClosing:
+		return "old internode connections are left to a rolling restart"
+	case exceptUnseen:
+		text = "gave up the check for all clients that CSM cannot see"
+	}
+	return d.in.Sentence(text, "not waited for any more: "+name)
 }
 
 func withExceptions(v View, names []string) (View, error) {

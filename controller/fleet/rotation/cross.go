@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -31,8 +32,8 @@ func judgeCross(served []authority.CrossCertificate, before string, w Wanted, no
 	if w.Emergency {
 		return nil, append(notes, loss)
 	}
-	return []Reason{{Code: "not-cross-signed", Message: loss, Remedy: fmt.Sprintf("have `csm ca csr %s --cross` signed, and install it; "+
-		"if no client needs it, run `csm ca cross-remove %s %.12s --reason REASON`", to, from, resource.Last(old.Name))}}, notes
+	why := cause.Cause{Code: cause.NotCrossSigned, Detail: loss, Name: to, Others: fmt.Sprintf("%s %.12s", from, resource.Last(old.Name))}
+	return []Reason{{Code: "not-cross-signed", Cause: why}}, notes
 }
 
 // planCross is for plans and proposals. Apply does not use it.
@@ -56,6 +57,6 @@ func (r *Rotations) refuseLostCross(ctx context.Context, w Wanted) error {
 		if len(blockers) == 0 {
 			return err
 		}
-		return fault.New(fault.Refused, "not-cross-signed", "%s", blockers[0].Message).Do("%s", blockers[0].Remedy)
+		return fault.New(fault.Refused, "not-cross-signed", "%s", blockers[0].Cause.Message()).Do("%s", blockers[0].Cause.Remedy(w.Cluster))
 	})
 }

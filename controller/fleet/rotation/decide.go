@@ -3,6 +3,7 @@ package rotation
 import (
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
@@ -44,7 +45,7 @@ func (g Gates) Decide(v View) Decision {
 		return Decision{Action: Rest}
 	}
 	if v.Paused {
-		return Decision{Action: Wait, Reasons: []Reason{{Code: "paused", Message: "a person paused it", Remedy: "`csm rotation resume`"}}}
+		return Decision{Action: Wait, Reasons: []Reason{{Code: "paused", Cause: cause.Cause{Code: cause.RotationPaused}}}}
 	}
 	if v.Phase == phases.Reissued && (v.IsRetireConfirmed || v.Automatic) {
 		// Securing restarts each node, which ends the old connections. An automatic rotation closes none between members.
@@ -64,10 +65,7 @@ func (g Gates) Decide(v View) Decision {
 			}
 			return Decision{Action: Wait, Reasons: reasons}
 		}
-		return Decision{Action: Wait,
-			Reasons: append(reasons,
-				Reason{Code: "by-hand", Message: "every member is proved; the old CA stays trusted until you retire it",
-					Remedy: "`csm rotation retire --plan HASH --reason ...`"})}
+		return Decision{Action: Wait, Reasons: append(reasons, Reason{Code: "by-hand", Cause: cause.Cause{Code: cause.AwaitsRetire}})}
 	}
 	step, next := phaseExit(v)
 	reasons := g.Ask(step, v, "")
@@ -100,15 +98,13 @@ func (g Gates) Decide(v View) Decision {
 		}
 		return Decision{Action: Wait, Reasons: reasons}
 	case rolloutRunning:
-		return Decision{Action: Wait,
-			Reasons: append([]Reason{{Code: "waves", Message: "the waves of this phase are under way: " + v.Rollout.Detail,
-				Remedy: "see `csm rollout explain`"}}, reasons...)}
+		return Decision{Action: Wait, Reasons: append(v.Rollout.reasons(cause.WavesRun), reasons...)}
 	}
-	return Decision{Action: Halt,
-		Reasons: append([]Reason{{Code: "waves", Message: "the waves of this phase are " + v.Rollout.State + ": " + v.Rollout.Detail,
-			Remedy: "fix what `csm rollout explain` shows, then run `csm rotation resume --reason ...`; to go back, use " +
-				"`csm rotation rollback`"}},
-			reasons...)}
+	return Decision{Action: Halt, Reasons: append(v.Rollout.reasons(cause.WavesStopped), reasons...)}
+}
+
+func (r Rollout) reasons(code cause.Code) []Reason {
+	return []Reason{{Code: "waves", Cause: cause.Cause{Code: code, State: r.State, Detail: r.Detail}}}
 }
 
 func (v View) mayCloseLinks() bool { return v.Frozen == "" && !v.ByRestart }
@@ -126,7 +122,9 @@ func sweepOrEnter(v View, next phases.Phase) Decision {
 	var reasons []Reason
 	for _, m := range v.Members {
 		if m.isGated() && v.needsSweep(m) {
-			reasons = append(reasons, Reason{Code: "links", Node: m.Name, Message: "may have internode connections from before the retire"})
+			r := m.linksReason(v)
+			r.Code = "links"
+			reasons = append(reasons, *r)
 		}
 	}
 	if len(reasons) == 0 {
@@ -188,7 +186,7 @@ func storeNeedsMove(v View, s Store) bool {
 	case v.Phase == phases.Undoing:
 		return s.Leaf != phases.Before
 	case v.Phase == phases.Distribute:
-		return s.Behind || trustProved(v, s) != ""
+		return s.Behind || trustProved(v, s) != nil
 	case v.Phase == phases.Retire && s.Leaf == phases.Before: // a late member gets its leaf before it drops an anchor
 		return false
 	case v.Kind == Takeover: // our leaf may stay after its rollback
@@ -207,5 +205,5 @@ func (s Store) canGiveBack() bool {
 	case s.Stays:
 		return false
 	}
-	return s.Gone == ""
+	return s.Gone == nil
 }

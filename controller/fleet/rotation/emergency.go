@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
@@ -150,12 +151,11 @@ func refuseUselessEmergency(r row) []Reason {
 	if !r.emergency || len(r.sumsBefore) > 0 || r.kind == Peer {
 		return nil
 	}
-	why := "the root stays, so whoever has the key of the issuer before is trusted as before: Cassandra looks at no revocation list"
+	why := cause.Cause{Code: cause.NothingWithdrawn, Case: cause.RootStays}
 	if r.kind == Takeover {
-		why = "the anchors of the CA before are not ours, and stay in the truststores"
+		why.Case = cause.ForeignAnchors
 	}
-	return []Reason{{Code: "nothing-withdrawn", Message: "an emergency must take trust away, and this takes none: " + why,
-		Remedy: "make an authority with a root of its own (`csm ca create`) and go to that; anchors of others: `csm cluster trust remove-anchor`"}}
+	return []Reason{{Code: "nothing-withdrawn", Cause: why}}
 }
 
 // compromiseNotes returns notes for an operator who suspects that a CA key is compromised.

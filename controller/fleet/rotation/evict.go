@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
@@ -58,19 +59,17 @@ func (v View) needsEviction(m Member) bool {
 
 // explainEviction says why a member's connections are still in doubt, and whether it can be asked to close them now.
 func (m Member) explainEviction() (r Reason, mayAsk bool) {
-	r = Reason{Code: "strangers", Node: m.Name, Message: "may still have connections of a former node", Remedy: "wait: the nodes take turns"}
-	restart := "restart Cassandra there. To leave them open: `" + resumeCommand(exceptLinks) + "`"
+	r = *m.reason(cause.Cause{Code: cause.Strangers})
+	r.Code = "strangers"
 
-	switch {
+	switch why := &r.Cause; {
 	case m.OldLinks < 0:
-		r.Obstacle, r.Message, r.Remedy = linksFailed, "cannot list its connections"+detailSuffix(m.Links), restart
+		r.Obstacle, why.Code, why.Detail = linksFailed, cause.StrangersUnknown, m.Links
 	case m.Cycling && m.Links != "":
-		r.Message += detailSuffix(m.Links)
-		r.Remedy = "wait. If it streams, and that may fail: `" + resumeCommand(relaxStreams) + "`"
+		why.Case, why.Detail = cause.MayStream, m.Links
 	case m.Cycling:
 	case m.closing.hasFailed && !m.closing.hasLapsed:
-		r.Obstacle, r.Message = linksFailed, "cannot close the connections of a former node"+detailSuffix(m.Links)
-		r.Remedy = "correct the cause and run `csm rotation resume --reason ...`, or " + restart
+		r.Obstacle, why.Code, why.Detail = linksFailed, cause.StrangersStay, m.Links
 	default:
 		mayAsk = true
 	}

@@ -61,7 +61,7 @@ func ViewOf(a *state.Apply, cluster string) (View, error) {
 
 // CloseLinks asks a view's members to close the connections of a stage.
 func CloseLinks(a *state.Apply, v View, stage ring.LinkStage) error {
-	d := machine{}.newDecider(nil, row{})
+	d := machine{}.newDecider(&state.Deciding{}, row{})
 	return errors.Join(d.closeLinks(v, Decision{Nodes: v.Members, Stage: stage}), d.writeAll(a))
 }
 

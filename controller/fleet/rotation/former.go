@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -80,7 +81,7 @@ func (x *Evictor) explain(ctx context.Context, q state.Querier, e eviction) (Rea
 	}
 
 	p, err := x.Rotations.planEviction(ctx, q, e)
-	if blockers := (View{}).worded(e.cluster, p.Blockers); len(blockers) > 0 {
+	if blockers := rollout.Worded(e.cluster, p.Blockers); len(blockers) > 0 {
 		return Reason{Message: "CSM cannot replace the peer CA: " + sentence(blockers[0]), Remedy: blockers[0].Remedy}, err
 	}
 	return Reason{Message: "CSM is about to replace the peer CA", Remedy: "wait; after a restore, run `csm backup resume`"}, err

@@ -1,12 +1,11 @@
 package rotation
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/release"
 )
@@ -120,7 +119,6 @@ func eachMember(ask func(v View, m Member) *Reason) func(View, string) []Reason 
 			}
 
 			if r := ask(v, m); r != nil {
-				r.Node = m.Name
 				out = append(out, *r)
 			}
 		}
@@ -130,14 +128,15 @@ func eachMember(ask func(v View, m Member) *Reason) func(View, string) []Reason 
 
 // eachStore returns a gate that checks each store of each member for which isGated is true. A member with no known store
 // closes the gate, unless it needs none.
-func eachStore(ask func(v View, s Store) string) func(View, string) []Reason {
+func eachStore(ask func(v View, s Store) *cause.Cause) func(View, string) []Reason {
 	return eachMember(func(v View, m Member) *Reason {
 		if len(m.Stores) == 0 && !m.Plaintext {
-			return &Reason{Message: "no store of it is known", Remedy: "see `csm node get`: its agent reports stores when it has connected"}
+			return m.reason(m.whyNoStores())
 		}
 		for _, s := range m.Stores {
-			if text := ask(v, s); text != "" {
-				return &Reason{Message: "store " + s.Name + ": " + text, Remedy: "see `csm why NODE`", Shown: wording.Message{Store: s.Name}}
+			if why := ask(v, s); why != nil {
+				why.Store = s.Name
+				return m.reason(*why)
 			}
 		}
 		return nil
@@ -148,23 +147,23 @@ func frozenGate(v View, _ string) []Reason {
 	if v.Frozen == "" {
 		return nil
 	}
-	return []Reason{{Message: v.Frozen, Remedy: v.FreezeRemedy}}
+	return []Reason{{Cause: cause.Cause{Code: cause.Frozen, Detail: v.Frozen, Advice: v.FreezeRemedy}}}
 }
 
 func pausedGate(v View, _ string) []Reason {
 	if !v.Paused {
 		return nil
 	}
-	return []Reason{{Message: "a person paused it", Remedy: "`csm rotation resume`"}}
+	return []Reason{{Cause: cause.Cause{Code: cause.RotationPaused}}}
 }
 
 func ringKnownGate(v View, _ string) (out []Reason) {
 	for _, d := range v.Doubts {
-		out = append(out, Reason{Message: d.Message, Shown: d.Shown,
-			Remedy: "let the agents of two nodes at least run beside a running Cassandra; a member that is gone for good: `nodetool removenode`"})
+		d.Cause.Case = cause.RotationNeeds
+		out = append(out, Reason{Cause: d.Cause})
 	}
 	if len(v.Doubts) == 0 && len(v.Members) == 0 {
-		out = append(out, Reason{Message: "no member of the ring is known", Remedy: "let its nodes join: `csm cluster join-command`"})
+		out = append(out, Reason{Cause: cause.Cause{Code: cause.NoMembers}})
 	}
 	return out
 }
@@ -172,10 +171,9 @@ func ringKnownGate(v View, _ string) (out []Reason) {
 func enrolledGate(_ View, m Member) *Reason {
 	switch {
 	case m.Node == "":
-		return &Reason{Message: "is a member of the ring and has no agent: nothing is known of what it trusts",
-			Remedy: "let it join: `csm cluster join-command`, or remove it from the ring"}
+		return m.reason(cause.Cause{Code: cause.NoAgent})
 	case !m.Active:
-		return &Reason{Message: "its agent may not act (identity not active, or not in mode manage)", Remedy: "see `csm node get`"}
+		return m.reason(m.whyPassive())
 	}
 	return nil
 }
@@ -184,8 +182,7 @@ func upGate(_ View, m Member) *Reason {
 	if m.Up {
 		return nil
 	}
-	return &Reason{Message: "is down: what it will trust when it starts is not known",
-		Remedy: "start it, or set it aside by name: `csm rotation set-aside`"}
+	return m.reason(m.whyNotUp())
 }
 
 func settledGate(v View, m Member) *Reason {
@@ -195,7 +192,7 @@ func settledGate(v View, m Member) *Reason {
 	if m.isChangingRanges() && v.waives(relaxStreams) { // the gates of trust still check it
 		return nil
 	}
-	return &Reason{Message: "is " + m.State + " in the ring", Remedy: "wait until it is done"}
+	return m.reason(m.whyUnsettled())
 }
 
 // startedGate waits for managed nodes whose Cassandra has never started. Such a node could start two phases later with
@@ -203,9 +200,7 @@ func settledGate(v View, m Member) *Reason {
 func startedGate(v View, _ string) (out []Reason) {
 	for _, m := range v.Members {
 		if m.Waiting && m.Aside == "" {
-			out = append(out, Reason{Node: m.Name,
-				Message: "is enrolled and has stores of ours, and its Cassandra has never started: when it does, it trusts what lies there",
-				Remedy:  "start it when `csm-agent ensure` exits with 0; or `csm node remove` if it is not to come"})
+			out = append(out, *m.reason(cause.Cause{Code: cause.NeverStarted}))
 		}
 	}
 	return out
@@ -234,7 +229,7 @@ func oneVersionGate(v View, _ string) []Reason {
 func reloadReasons(versions map[string]string) []Reason {
 	if err := release.OneReload(versions); err != nil {
 		f := fault.From(err)
-		return []Reason{{Message: f.Message, Remedy: f.Remedy}}
+		return []Reason{{Cause: cause.Cause{Code: cause.VersionsDiffer, Detail: f.Message, Advice: f.Remedy}}}
 	}
 	return nil
 }
@@ -246,70 +241,60 @@ func signerGate(v View, _ string) []Reason {
 	if v.Kind == Takeover && v.Phase.Undo() { // the rollback of a take-over signs nothing
 		return nil
 	}
-	return []Reason{{Message: v.Signer, Remedy: "see `csm ca get`; make an issuer that can sign"}}
+	return []Reason{{Cause: cause.Cause{Code: cause.CannotSign, Detail: v.Signer}}}
 }
 
-func installedGate(_ View, s Store) string {
+func installedGate(_ View, s Store) *cause.Cause {
 	if s.Behind {
-		return "its files are older than what this phase asks for"
+		return &cause.Cause{Code: cause.StoreBehind}
 	}
-	return ""
+	return nil
 }
 
 // trustProved requires that each port has accepted a certificate of the new CA with the current files.
-func trustProved(v View, s Store) string {
+func trustProved(v View, s Store) *cause.Cause {
 	if v.Kind == Rekey { // the root is the same, so the new issuer is already trusted
-		return ""
+		return nil
 	}
 	if s.Lacks {
-		return "its truststore lacks an anchor of the new CA"
+		return &cause.Cause{Code: cause.LacksNewCA}
 	}
 	for _, p := range s.Ports {
 		if !p.Trusts && p.Exempt == "" {
-			return p.describeMissingProof()
+			return p.whyUnproved()
 		}
 	}
-	return ""
+	return nil
 }
 
-func (p Port) describeMissingProof() string {
-	switch {
-	case p.Marker:
-		return "port " + p.Name + " asks for no certificate, and no leaf newer than its truststore was seen on it"
-	case p.ByReload:
-		return "port " + p.Name + " asks for no certificate, and no reload of the files that are in place was verified"
-	}
-	return "no neighbour has proved that port " + p.Name + " trusts the new CA with the files that are in place"
-}
-
-func leafProved(_ View, s Store) string {
+func leafProved(_ View, s Store) *cause.Cause {
 	switch s.Leaf {
 	case phases.After:
-		return ""
+		return nil
 	case phases.Unknown:
-		return "no neighbour has proved which leaf it serves now"
+		return &cause.Cause{Code: cause.LeafUnverified}
 	}
-	return "the leaf that it serves is not of the new CA"
+	return &cause.Cause{Code: cause.LeafNotNew}
 }
 
-func leafBack(_ View, s Store) string {
+func leafBack(_ View, s Store) *cause.Cause {
 	if s.Stays && s.Leaf == phases.After {
-		return ""
+		return nil
 	}
 	switch s.Leaf {
 	case phases.Before:
-		return ""
+		return nil
 	case phases.Unknown:
-		return "no neighbour has proved which leaf it serves now"
+		return &cause.Cause{Code: cause.LeafUnverified}
 	}
-	return "the leaf that it serves is not of the CA before"
+	return &cause.Cause{Code: cause.LeafNotRestored}
 }
 
-func stillGate(_ View, s Store) string {
+func stillGate(_ View, s Store) *cause.Cause {
 	if s.Moving {
-		return "it is on the move, or moved and is not proved"
+		return &cause.Cause{Code: cause.StoreChanging}
 	}
-	return ""
+	return nil
 }
 
 // linksGate requires that each member has dialled under the new CA, because an old connection would hide missing trust.
@@ -319,14 +304,11 @@ func linksGate(v View, m Member) *Reason {
 	case v.LinksAccepted:
 		return nil
 	case m.OldLinks < 0:
-		return &Reason{Message: "it is not known whether connections between nodes from before the swap live on" + detailSuffix(m.Links),
-			Remedy: "restart its Cassandra when its turn comes, or accept it by name: `csm rotation retire --except links --reason ...`"}
+		return m.linksReason(v)
 	case m.Redialled:
 		return nil
 	case m.OldLinks > 0:
-		return &Reason{Message: fmt.Sprintf("%d connections to other nodes live on with certificates from before the swap%s",
-			m.OldLinks, detailSuffix(m.Links)),
-			Remedy: "they are cycled one node after the other. When one could not, it stays so: put the cause right, then `csm node cycle-links`; where the host cannot, restart its Cassandra"}
+		return m.linksReason(v)
 	}
 	return nil
 }
@@ -341,17 +323,8 @@ func detailSuffix(text string) string {
 func clientsGate(v View, _ string) (out []Reason) {
 	for _, c := range v.Clients {
 		if !c.Named {
-			out = append(out, c.explainWait(v.Phase))
+			out = append(out, c.reason(cause.LosesAccess, v.Phase))
 		}
 	}
 	return out
-}
-
-func (c Client) explainWait(p phases.Phase) Reason {
-	r := Reason{Node: c.Name, Message: "would break: " + c.Detail, Shown: c.atRisk(),
-		Remedy: "give it a certificate of the new CA, or name it: `csm rotation retire --except " + c.Name + " --reason ...`"}
-	if p.Undo() {
-		r.Remedy = "give it a certificate of the CA before, or name it: `csm rotation resume --except " + c.Name + " --reason ...`"
-	}
-	return r
 }

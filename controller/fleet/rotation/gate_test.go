@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
@@ -40,7 +41,7 @@ var faults = []struct {
 }{
 	{"frozen", "the cluster is frozen", func(v *View) { v.Frozen, v.FreezeRemedy = "prod is frozen", "lift it" }},
 	{"paused", "a person paused it", func(v *View) { v.Paused = true }},
-	{"ring-known", "two views differ", func(v *View) { v.Doubts = []ring.Doubt{{Message: "n1 sees n4, n2 does not"}} }},
+	{"ring-known", "two views differ", func(v *View) { v.Doubts = []ring.Doubt{{Cause: cause.Cause{Code: cause.ViewsDiffer}}} }},
 	{"ring-known", "no member is known", func(v *View) { v.Members = nil }},
 	{"enrolled", "a member has no agent", func(v *View) { v.Members[1].Node = "" }},
 	{"enrolled", "an agent may not act", func(v *View) { v.Members[1].Active = false }},
@@ -65,10 +66,10 @@ var faults = []struct {
 	{"leaf-proved", "no store of a member is known", func(v *View) { v.Members[1].Stores = nil }},
 	{"kept", "an agent no longer keeps the leaf from before", func(v *View) {
 		s := &v.Members[1].Stores[0]
-		v.Kind, s.Kept, s.Gone, s.Leaf = Takeover, true, "it is gone", phases.After
+		v.Kind, s.Kept, s.Gone, s.Leaf = Takeover, true, &cause.Cause{Code: cause.CopyMissing}, phases.After
 	}},
 	{"trusted-before", "a node never knew the CA before", func(v *View) {
-		v.Kind, v.Members[1].Stores[0].LacksBefore = Takeover, "an anchor lacks"
+		v.Kind, v.Members[1].Stores[0].LacksBefore = Takeover, true
 	}},
 	{"trusted-before", "it is unknown what a node has loaded", func(v *View) {
 		v.Kind, v.Members[1].Stores[0].Leaf = Takeover, phases.Unknown
@@ -152,7 +153,7 @@ func TestEachFaultIsNoticedByItsGateOnEachOfItsSteps(t *testing.T) {
 				v := good(phaseOf[step])
 				f.breakIt(&v)
 				got := All().Ask(step, v, "")
-				if !slices.ContainsFunc(got, func(r Reason) bool { return r.Code == f.gate && r.Message != "" && r.Remedy != "" }) {
+				if !slices.ContainsFunc(got, func(r Reason) bool { return r.Code == f.gate && r.Cause.Remedy("") != "" }) {
 					t.Errorf("%s, %s: gate %s says nothing with a remedy: %v", step, f.name, f.gate, got)
 				}
 				steps++

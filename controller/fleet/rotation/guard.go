@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
@@ -59,7 +60,7 @@ func checkWithoutRotation(mv move.Moving) error {
 		return nil
 	}
 	return fault.New(fault.Refused, "rotation-phase",
-		"no rotation runs on %s: only one replaces the leaf of another CA, or gives it back", shortName(mv.Cluster)).
+		"only a rotation replaces or restores a certificate of another CA, and none runs on %s", shortName(mv.Cluster)).
 		Do("see `csm rotation list`")
 }
 
@@ -75,7 +76,7 @@ func (g MoveGuard) checkAgainstAll(a *state.Apply, r row, mv move.Moving) error 
 	if !ok {
 		return nil
 	}
-	return g.checkClaim(r, v, x, mv, func(reasons []Reason) error { return v.refusal(r.cluster, reasons) })
+	return g.checkClaim(r, v, x, mv)
 }
 
 // claimedStore returns the store that a claim is for. The caller must have read the view.
@@ -88,15 +89,15 @@ func (s *viewLoader) claimedStore(mv move.Moving) (Store, bool) {
 	return Store{}, false
 }
 
-// checkClaim returns an error if the phase or a gate refuses the claim. refuse words the reasons of the gates. It is pure.
-func (g MoveGuard) checkClaim(r row, v View, s Store, mv move.Moving, refuse func([]Reason) error) error {
+// checkClaim returns an error if the phase or a gate refuses the claim. It is pure.
+func (g MoveGuard) checkClaim(r row, v View, s Store, mv move.Moving) error {
 	step, early := stepOf(r, s, mv.Kind)
 	if early != "" {
 		return fault.New(fault.Refused, "rotation-phase", "%s; the rotation of %s is in phase %s", early, shortName(r.cluster), r.phase).
 			Do("see `csm rotation explain`")
 	}
 	if reasons := g.gates.Ask(step, v, mv.Node); len(reasons) > 0 {
-		return refuse(reasons)
+		return v.refusal(r.cluster, reasons)
 	}
 	return nil
 }
@@ -111,19 +112,19 @@ func stepOf(r row, s Store, kind agentv1.MoveKind) (step Step, early string) {
 		case phases.Withdrawing:
 			return StepUnshrink, ""
 		}
-		return "", "trust shrinks only when every member is proved without it"
+		return "", "a CA is removed only when no node needs it"
 	}
 	switch kind {
 	case agentv1.MoveKind_MOVE_KIND_TAKE_OVER:
 		if r.phase == phases.Reissue || r.phase == phases.Reissued {
 			return StepLeaf, ""
 		}
-		return "", "the leaf of another CA is replaced only when every member is proved to trust ours"
+		return "", "a certificate of another CA is replaced only when every node trusts CSM's CA"
 	case agentv1.MoveKind_MOVE_KIND_GIVE_BACK:
 		if r.phase == phases.Undoing {
 			return StepBack, ""
 		}
-		return "", "a leaf of another CA comes back only by a rollback of its take-over"
+		return "", "only the rollback of a take-over restores a certificate of another CA"
 	}
 	switch {
 	case r.kind == Peer:
@@ -145,11 +146,11 @@ func stepOf(r row, s Store, kind agentv1.MoveKind) (step Step, early string) {
 		case phases.Retire:
 			return "", "" // every member trusts the new CA, and the old CA is withdrawn
 		}
-		return "", "a leaf of the new CA comes only when every member is proved to trust it"
+		return "", "a node gets a certificate of the new CA only when every node trusts that CA"
 	case s.Signer == r.before && r.phase == phases.Retire:
-		return "", "the CA before is withdrawn: no leaf of it may be served any more"
+		return "", "the old CA is retired, so no node may serve its certificates"
 	case s.Leaf == phases.After && !r.phase.Undo():
-		return "", "a leaf of the CA before comes again only by a rollback"
+		return "", "only a rollback returns to a certificate of the old CA"
 	}
 	return StepBack, ""
 }
@@ -162,17 +163,13 @@ func (r row) isStillInUse(authority string) bool {
 func (r row) renewsOldLeaf(s Store) bool { return s.Leaf == phases.Before && s.Signer == r.before }
 
 // explainGates returns one fault with the first reason and the number of the others.
-func explainGates(reasons []Reason) error {
-	first := reasons[0]
-	text := first.Message
-	if first.Node != "" {
-		text = first.Node + " " + text
-	}
+func explainGates(cluster string, reasons []Reason) error {
+	first := rollout.Worded(cluster, reasons[:1])[0]
 	if n := len(reasons) - 1; n > 0 {
-		return fault.New(fault.Refused, "gate-"+first.Code, "%s (and %d more reasons)", text, n).
+		return fault.New(fault.Refused, "gate-"+first.Code, "%s (and %d more reasons)", sentence(first), n).
 			Do("%s; all reasons: `csm rotation explain`", first.Remedy)
 	}
-	return fault.New(fault.Refused, "gate-"+first.Code, "%s", text).Do("%s", first.Remedy)
+	return fault.New(fault.Refused, "gate-"+first.Code, "%s", sentence(first)).Do("%s", first.Remedy)
 }
 
 // Moved records that a member which was set aside has returned.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 )
 
@@ -54,13 +55,12 @@ func TestAnEmergencyPromisesToWaitOnlyIfItKeepsThat(t *testing.T) {
 
 func TestAPodIsNotPromisedThatCSMClosesItsConnections(t *testing.T) {
 	t.Parallel()
-	for uncuttable, want := range map[string]string{"": "wait", "no right": "restart Cassandra"} {
-		m, r := Member{Node: "n1", Up: true}, Reason{Code: "links"}
+	for uncuttable, want := range map[string]cause.Code{"": "", "no right": cause.CannotClose} {
+		m := Member{Node: "n1", Up: true}
 		m.setOldLinks(map[string]ring.NodeLinks{"n1": {Old: 6, Uncuttable: uncuttable}}, time.Time{})
 
-		m.word(&r, View{})
-		if !strings.HasPrefix(r.Remedy, want) {
-			t.Errorf("got %q, want %q first", r.Remedy, want)
+		if got := m.linksReason(View{}).Cause.Case; got != want {
+			t.Errorf("got the case %q, want %q", got, want)
 		}
 	}
 }

@@ -3,9 +3,9 @@ package rotation
 import (
 	"fmt"
 
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
@@ -18,8 +18,8 @@ var factories = map[string]bool{"": true, "DefaultSslContextFactory": true, "PEM
 // prove their support by handshake before any such leaf is served.
 func keyTypeReasons(k algorithm.Key, nodes []move.Standing) (out []Reason) {
 	if _, err := algorithm.Parse(string(k)); err != nil {
-		return []Reason{{Code: "algorithm", Message: fmt.Sprintf("no node is known to take certificates signed with %.40q", k),
-			Remedy: fmt.Sprintf("make an authority with one of %v", algorithm.All())}}
+		return []Reason{{Code: "algorithm",
+			Cause: cause.Cause{Code: cause.UnknownKeyType, Name: fmt.Sprintf("%.40q", k), Others: fmt.Sprint(algorithm.All())}}}
 	}
 	for _, n := range nodes {
 		for _, s := range []struct {
@@ -28,9 +28,7 @@ func keyTypeReasons(k algorithm.Key, nodes []move.Standing) (out []Reason) {
 		}{{"internode", n.Internode}, {"client", n.CQL}} {
 			if f := s.tls.GetFactory(); s.tls.GetEnabled() && !factories[f] {
 				out = append(out, Reason{Code: "algorithm", Node: shortName(n.Node),
-					Message: fmt.Sprintf("loads its %s certificates by a class of its own (%.100s), and nobody knows whether that takes %s",
-						s.name, f, k),
-					Remedy: "go to an authority with the algorithm of the present one"})
+					Cause: cause.Cause{Code: cause.OwnTLSFactory, Node: n.Node, Port: s.name, Name: string(k), Detail: fmt.Sprintf("%.100s", f)}})
 			}
 		}
 	}

@@ -140,7 +140,8 @@ func (d *decider) retryLinks(v View) {
 func (d *decider) closeLinks(v View, next Decision) error {
 	if first := next.Nodes[0]; next.Stage == ring.PeerByPeer {
 		d.requestPeerByPeer(v, first.Node)
-		d.addEvent("%s ends its connections from before the swap, one peer after the other", first.Name)
+		d.addEvent("%s %s", first.Name, d.in.Sentence("closes the connections that use previous certificates, one peer at a time",
+			"ends its connections from before the swap, one peer after the other"))
 		return nil
 	}
 

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -23,14 +23,15 @@ func planObstacles(ctx context.Context, q state.Querier, now time.Time, p Rotati
 			continue
 		}
 		for _, o := range obstacles[node] {
-			r := Reason{Code: o.Code, Obstacle: o.Code, Node: shortName(node), Message: "is blocked: " + o.Message, Remedy: o.Remedy}
+			r := Reason{Code: o.Code, Obstacle: o.Code, Node: shortName(node),
+				Cause: cause.Cause{Code: cause.MemberObstacle, Node: node, Detail: o.Message, Advice: o.Remedy}}
 			switch {
 			case o.Code == nodehealth.NotTakenOver, o.Code == nodehealth.NamesRequired: // the rotation fixes the first; its risks list the second
 				continue
 			case slices.ContainsFunc(p.Holds, func(h Reason) bool { return h.Code == o.Code }): // the plan lists it already
 				continue
 			case o.Code == nodehealth.NotOnboarded:
-				r.Node, r.Message = "", "the cluster is not onboarded, so no agent changes a truststore that CSM did not write"
+				r.Node, r.Cause = "", cause.Cause{Code: cause.NotOnboarded, Advice: o.Remedy}
 			}
 			if !slices.Contains(out, r) {
 				out = append(out, r)
@@ -51,13 +52,13 @@ func explainWaves(ctx context.Context, q state.Querier, now time.Time, v View, r
 		return err
 	}
 
-	cause := waves.Awaits[0]
-	if cause.Obstacle != "" {
-		r.Reasons[i] = Reason{Code: "waves", Obstacle: cause.Obstacle, Message: cause.Message, Remedy: cause.Remedy}
+	first := waves.Awaits[0]
+	if first.Obstacle != "" {
+		r.Reasons[i].Obstacle, r.Reasons[i].Cause = first.Obstacle, first.Cause
 	} else if j := slices.IndexFunc(waves.Awaits, Reason.HasFailedProof); j >= 0 {
-		r.Reasons[i].Message, r.Reasons[i].Remedy = waves.Awaits[j].Message, waves.Awaits[j].Remedy
+		r.Reasons[i].Cause = waves.Awaits[j].Cause
 	}
-	v.addWayOnOfWaves(&r.Reasons[i], cause)
-	r.Reasons[i].Remedy = health.Qualify(r.Cluster, r.Reasons[i].Remedy)
+	v.addWayOnOfWaves(&r.Reasons[i].Cause, first)
+	r.Reasons[i] = rollout.Worded(r.Cluster, r.Reasons[i:i+1])[0]
 	return nil
 }

@@ -3,6 +3,7 @@ package rotation
 import (
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -37,7 +38,5 @@ func noProberBlockers(v View) []Reason {
 		return nil
 	}
 
-	return []Reason{{Code: "no-prober", Node: withTLS[0].Name,
-		Message: "asks for client certificates, and no other node has TLS, so no agent can verify what it trusts",
-		Remedy:  "set require_client_auth: false in its cassandra.yaml, and restart it; `csm cluster secure` turns that on again"}}
+	return []Reason{{Code: "no-prober", Node: withTLS[0].Name, Cause: cause.Cause{Code: cause.NoProber, Node: withTLS[0].Node}}}
 }

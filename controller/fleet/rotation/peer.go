@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -60,15 +61,13 @@ func (s *viewLoader) peerBlockers(v View) (out []Reason, _ error) {
 
 	withoutStore := slices.IndexFunc(v.Members, func(m Member) bool { return m.Node != "" && len(m.Stores) == 0 })
 	if withoutStore >= 0 || len(s.r.sumsBefore) == 0 && v.Signer == "" {
-		out = append(out, Reason{Code: "no-peer-ca", Message: "not every internode port of the cluster uses a peer CA",
-			Remedy: fmt.Sprintf("give it one first: `csm cluster secure %s`", shortName(s.r.cluster))})
+		out = append(out, Reason{Code: "no-peer-ca", Cause: cause.Cause{Code: cause.NoPeerCA}})
 	}
 
 	missed, err := asidesWhere(s.ctx, s.q, `rotation IN (SELECT name FROM rotations WHERE cluster = ? AND ended_ms > 0)`, s.r.cluster)
 	for _, m := range v.Members {
 		if m.Node != "" && !m.isRevoked && slices.ContainsFunc(missed, func(x Aside) bool { return x.HostID == m.HostID }) {
-			out = append(out, Reason{Code: "missed", Node: m.Name, Message: "was set aside in an earlier rotation and has not caught up",
-				Remedy: "bring it back, or remove it from the ring"})
+			out = append(out, Reason{Code: "missed", Node: m.Name, Cause: cause.Cause{Code: cause.MissedRotation, Node: m.Node}})
 		}
 	}
 	return out, err
@@ -104,7 +103,7 @@ func (r *Rotations) preparePeers(ctx context.Context, w Wanted, planHash string)
 		if !w.Peers {
 			lost, err := s.lostPeerBlockers()
 			if len(lost) > 0 {
-				return explainGates(lost)
+				return explainGates(w.Cluster, lost)
 			}
 			return err
 		}
@@ -114,9 +113,9 @@ func (r *Rotations) preparePeers(ctx context.Context, w Wanted, planHash string)
 		case err != nil:
 			return err
 		case len(p.Blockers) > 0:
-			return explainGates(View{}.worded(w.Cluster, p.Blockers))
+			return explainGates(w.Cluster, p.Blockers)
 		case p.Hash != planHash:
-			return errStalePlan("members, ports or anchors have changed")
+			return errStalePlan("nodes, ports or trusted CAs")
 		}
 
 		t, err := trust.TrustOf(ctx, q, w.Cluster)
@@ -143,8 +142,7 @@ func (s *viewLoader) lostPeerBlockers() ([]Reason, error) {
 	if !slices.ContainsFunc(slots, func(x peers.Slot) bool { return len(x.Lost) > 0 }) {
 		return nil, err
 	}
-	return []Reason{{Code: "peer-ca-lost", Message: "the nodes trust a peer CA that the controllers do not have",
-		Remedy: "replace it first: `" + peers.ReplaceCommand(s.r.cluster) + "`"}}, nil
+	return []Reason{{Code: "peer-ca-lost", Cause: cause.Cause{Code: cause.PeerCALost, Advice: peers.ReplaceCommand(s.r.cluster)}}}, nil
 }
 
 // sideOfPeer returns the side of a leaf by its issuer, which is empty if the state does not know the leaf.

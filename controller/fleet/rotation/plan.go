@@ -4,14 +4,13 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -84,7 +83,7 @@ type PlanClient struct {
 	// Seen clients change often, so they are not part of the hash.
 	Seen bool `json:"seen,omitempty" doc:"not registered: it was seen, or cannot be seen"`
 
-	shown wording.Message
+	cause cause.Cause
 	host  string
 }
 
@@ -169,7 +168,7 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 	if prev.Algorithm != next.Algorithm {
 		p.Notes = append(p.Notes, keyTypeNote(prev.Algorithm, next.Algorithm))
 	}
-	p.Holds = v.worded(c.Name, gates.Ask(StepReissue, v, ""))
+	p.Holds = v.withWaysOn(gates.Ask(StepReissue, v, ""))
 	p.Holds = slices.DeleteFunc(p.Holds, func(r Reason) bool {
 		return slices.Contains([]string{"trust-proved", "installed", "one-version", "signer"}, r.Code)
 	})
@@ -245,13 +244,13 @@ func describePlan(c clusterFacts, r row, v View) RotationPlan {
 		p.Members = append(p.Members, x)
 	}
 	for _, x := range v.Clients {
-		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named, shown: x.shown, host: x.host})
+		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named, cause: x.cause, host: x.host})
 	}
 	for _, x := range v.Bundles {
 		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named})
 	}
 	for _, x := range v.Seen {
-		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named, Seen: true, shown: x.shown})
+		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named, Seen: true, cause: x.cause})
 	}
 	return p
 }
@@ -288,11 +287,10 @@ func (s *viewLoader) startBlockers(c clusterFacts, v View, gates Gates) ([]Reaso
 	}
 	if givesWay := s.r.emergency && other.isAutomatic(); ok && !givesWay {
 		out = append(out, Reason{Code: "one-at-a-time",
-			Message: fmt.Sprintf("%s is under way in phase %s%s", shortName(other.name), other.phase, other.automaticNote()),
-			Remedy:  "wait for its end, or turn it round: `csm rotation rollback`"})
+			Cause: cause.Cause{Code: cause.RotationRuns, Name: shortName(other.name), State: string(other.phase), Detail: other.automaticNote()}})
 	}
 	if c.Released {
-		out = append(out, Reason{Code: "released", Message: "the cluster was let go: nothing on its nodes is changed any more"})
+		out = append(out, Reason{Code: "released", Cause: cause.Cause{Code: cause.Released}})
 	}
 	for _, r := range gates.Ask(StepReissue, v, "") {
 		if r.Code == "one-version" || r.Code == "signer" || r.Code == "ring-known" && len(v.Members) == 0 {
@@ -300,12 +298,10 @@ func (s *viewLoader) startBlockers(c clusterFacts, v View, gates Gates) ([]Reaso
 		}
 	}
 	if len(c.Anchors)+len(s.r.sumsAfter) > maxBundle {
-		out = append(out, Reason{Code: "bundle", Message: fmt.Sprintf("the bundle would hold more than %d anchors", maxBundle),
-			Remedy: "retire what is no longer used first"})
+		out = append(out, Reason{Code: "bundle", Cause: cause.Cause{Code: cause.TooManyAnchors, Count: maxBundle}})
 	}
 	if s.r.kind == Rekey && !anyLeaf(v, phases.Before) {
-		out = append(out, Reason{Code: "nothing-to-do", Message: "every leaf is of the newest issuer of this authority already",
-			Remedy: "make a new issuer or authority first; `csm ca list` shows the present ones"})
+		out = append(out, Reason{Code: "nothing-to-do", Cause: cause.Cause{Code: cause.NothingToRotate}})
 	}
 	ofPeers, err := s.peerBlockers(v)
 	return append(out, ofPeers...), err
@@ -337,8 +333,8 @@ func (p RotationPlan) computeHash() []byte {
 }
 
 func errStalePlan(what string) error {
-	return fault.New(fault.Stale, "plan-stale", "the plan is not what it was: %s", what).
-		Do("look at it again, then give its new hash: `csm rotation plan`")
+	return fault.New(fault.Stale, "plan-stale", "the plan is outdated: the cluster's %s have changed", what).
+		Do("review the plan again, and confirm its new hash")
 }
 
 // RetirePlan describes what a retire would do.

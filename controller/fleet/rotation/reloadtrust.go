@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -35,16 +36,14 @@ func endlessTakeoverReasons(v View) []Reason {
 	if !asksForMarker {
 		return nil
 	}
-	return []Reason{{Code: "marker-impossible", Obstacle: "marker-impossible",
-		Message: "an internode port asks for no certificate, and this take-over waits for a certificate that only the other CA can issue",
-		Remedy:  "run `csm rotation rollback --reason ...`, and start the take-over again"}}
+	return []Reason{{Code: "marker-impossible", Obstacle: "marker-impossible", Cause: cause.Cause{Code: cause.MarkerImpossible}}}
 }
 
 // refuseEndlessTakeover refuses a take-over that planSigners blocks, because decideStart does not check that.
 func (r *Rotations) refuseEndlessTakeover(ctx context.Context, w Wanted) error {
 	p, err := r.Plan(ctx, w)
 	if i := slices.IndexFunc(p.Blockers, func(x Reason) bool { return x.Code == cqlStoreShared }); i >= 0 {
-		return explainGates(p.Blockers[i : i+1])
+		return explainGates(w.Cluster, p.Blockers[i:i+1])
 	}
 	return err
 }
@@ -62,8 +61,5 @@ func doubtfulTrustReasons(v View) []Reason {
 	if v.Phase != phases.Reissue || !replaced || len(doubtful) == 0 {
 		return nil
 	}
-	return []Reason{{Code: "trust-by-reload",
-		Message: "no handshake has shown that " + shortNameList(doubtful) + " loaded the new CA; if a reload failed there, " +
-			"new connections to the nodes that already have a new certificate fail",
-		Remedy: "look for SSLFactory errors in Cassandra's log there; correct them now, or run `csm rotation rollback --reason ...`"}}
+	return []Reason{{Code: "trust-by-reload", Cause: cause.Cause{Code: cause.TrustByReload, Others: shortNameList(doubtful)}}}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -15,48 +16,51 @@ import (
 var nodeWaits = []string{"enrolled", "installed", "still", "trust-proved", "leaf-proved",
 	"told", "agent", "agent-away", "member-down", "unproved", "other-unproved"}
 
-// offerWaiver adds the exception that ends a wait to its remedy.
-func offerWaiver(r *Reason, waiver string) {
-	r.Remedy += ". To go on regardless: `" + resumeCommand(waiver) + "`"
+// worded returns the gates' reasons as readers see them.
+func (v View) worded(cluster string, reasons []Reason) []Reason {
+	return rollout.Worded(cluster, v.withWaysOn(reasons))
 }
 
-// offerToSkip adds to a remedy how an emergency goes on without a member. The member must stop first, because its peers would refuse it.
-func offerToSkip(r *Reason, member string) {
-	r.Remedy += ". To go on without it, stop its Cassandra and run `csm rotation set-aside " + member + " --reason ...`"
+// refusal returns the fault for a step that the gates refuse.
+func (v View) refusal(cluster string, reasons []Reason) error {
+	return explainGates(cluster, v.withWaysOn(reasons))
 }
 
-// addWaysOn extends the remedies of the gates' reasons.
-func (v View) addWaysOn(reasons []Reason, members map[string]Member) {
-	for i := range reasons {
-		r := &reasons[i]
-		m := members[r.Node]
+// withWaysOn returns the gates' reasons, each with how the rotation can go on despite it.
+func (v View) withWaysOn(reasons []Reason) []Reason {
+	members := make(map[string]Member, len(v.Members))
+	for _, m := range v.Members {
+		members[m.Name] = m
+	}
 
-		switch {
+	out := slices.Clone(reasons)
+	for i, r := range out {
+		switch m, why := members[r.Node], &out[i].Cause; {
 		case r.Code == "settled" && m.isChangingRanges():
-			offerWaiver(r, rollout.WaiveStreams)
+			why.WayOn, why.Except = cause.Waive, rollout.WaiveStreams
 		case !v.Emergency:
 		case r.Code == "started":
-			offerToSkip(r, r.Node)
+			why.WayOn = cause.SetAside
 		case r.Code == "links" && r.Except == "":
-			r.Remedy += ". To go on and leave old connections open: `" + resumeCommand(exceptLinks) + "`"
+			why.WayOn = cause.LeaveLinksOpen
 		case !slices.Contains(nodeWaits, r.Code) || !m.Up:
 		case m.State == "joining":
-			r.Remedy = "it is joining the ring, and an agent changes no files until Cassandra's CQL port is open"
-			offerToSkip(r, r.Node)
+			why.Case, why.WayOn = cause.StillJoining, cause.SetAside
 		case r.Code == "enrolled" || v.Rollout.State == rolloutDone: // otherwise the waves have yet to reach it
-			offerToSkip(r, r.Node)
+			why.WayOn = cause.SetAside
 		}
 	}
+	putLinkObstaclesFirst(out)
+	return out
 }
 
-// addWayOnOfWaves extends the remedy of the reason "waves". cause is the first thing that the waves wait for.
-func (v View) addWayOnOfWaves(r *Reason, cause Reason) {
+// addWayOnOfWaves completes the cause of the reason "waves". first is the first thing that the waves wait for.
+func (v View) addWayOnOfWaves(why *cause.Cause, first Reason) {
 	switch {
-	case cause.Waiver() != "":
-		offerWaiver(r, cause.Waiver())
-	case v.Emergency && cause.Node != "" && slices.Contains(nodeWaits, cause.Code):
-		offerToSkip(r, shortName(cause.Node))
-		r.Remedy += ", or `csm node remove` if it has left the ring"
+	case first.Waiver() != "":
+		why.WayOn, why.Except = cause.Waive, first.Waiver()
+	case v.Emergency && first.Node != "" && slices.Contains(nodeWaits, first.Code):
+		why.WayOn, why.Name = cause.SetAsideOrDrop, shortName(first.Node)
 	}
 }
 
@@ -70,7 +74,5 @@ func renewalReasons(ctx context.Context, q state.Querier, cluster string) ([]Rea
 		return nil, nil
 	}
 
-	return rollout.Worded(cluster, []Reason{{Code: "rollout-runs",
-		Message: "the rollout " + name + " has not ended, and a cluster runs one rollout at a time",
-		Remedy:  "the rotation renews every node, so end that rollout: `csm rollout abort --reason ...`"}}), nil
+	return rollout.Worded(cluster, []Reason{{Code: "rollout-runs", Cause: cause.Cause{Code: cause.RenewalRuns, Name: name}}}), nil
 }

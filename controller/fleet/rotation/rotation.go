@@ -10,10 +10,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -158,11 +158,10 @@ type Store struct {
 	Ports []Port
 	// These fields are set only in a take-over. Kept is true if our leaf replaced another CA's leaf. Stays is true if a
 	// rollback leaves our leaf in place, because the store had no other or because the operator chose so. Gone says why the
-	// previous leaf cannot be restored. LacksBefore says why this store would not trust the previous leaves.
+	// previous leaf cannot be restored. LacksBefore is true if this store would not trust the previous leaves.
 	Kept, Stays bool
-	Gone        string
-	shownGone   string
-	LacksBefore string
+	Gone        *cause.Cause
+	LacksBefore bool
 }
 
 // Port is a TLS port of a store.
@@ -189,8 +188,8 @@ type Client struct {
 	Until time.Time
 	// Named is true if an operator has accepted that it may break.
 	Named bool
-	// shown words Detail for readers.
-	shown wording.Message
+	// cause is Detail as data. A bundle has none.
+	cause cause.Cause
 	// host is the common name of a certificate that only serves, or empty.
 	host string
 }

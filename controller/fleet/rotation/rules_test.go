@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
@@ -191,7 +192,7 @@ func TestAWaveTakesOnlyTheStoresThatItCanMove(t *testing.T) {
 		"it finishes an earlier rotation":    {moves(Root, phases.Reissue, Store{Owed: agentv1.MoveKind_MOVE_KIND_TRUST}), false},
 		"its previous leaf is kept":          {moves(Takeover, phases.Undoing, Store{Kept: true, Leaf: phases.After}), true},
 		"that leaf is back":                  {moves(Takeover, phases.Undoing, Store{Kept: true, Leaf: phases.Before}), false},
-		"that leaf is gone":                  {moves(Takeover, phases.Undoing, Store{Kept: true, Gone: "expired", Leaf: phases.After}), false},
+		"that leaf is gone":                  {moves(Takeover, phases.Undoing, Store{Kept: true, Gone: &cause.Cause{}, Leaf: phases.After}), false},
 		"it had no previous leaf":            {moves(Takeover, phases.Undoing, Store{Leaf: phases.After}), false},
 		"our leaf stays":                     {moves(Takeover, phases.Undoing, Store{Kept: true, Stays: true, Leaf: phases.After}), false},
 		"our leaf has stayed":                {moves(Takeover, phases.Withdrawing, Store{Behind: true, Leaf: phases.After}), true},
@@ -270,7 +271,7 @@ func TestARotationWaitsOnlyForBundlesThatItWouldBreak(t *testing.T) {
 	}
 	advises := func(command string, p phases.Phase, b bundle.Bundle) bool {
 		broken := row{kind: Root, phase: p, before: "old", after: "new", sumsAfter: [][]byte{{2}}}.breakingVersions(b, bundle.Uses{})
-		return strings.Contains(bundleReasons(View{Phase: p}, broken)[0].Remedy, command)
+		return strings.Contains(bundleReasons(View{Phase: p}, broken)[0].Cause.Remedy(""), command)
 	}
 
 	checkOutcomes(t, map[string]outcome{

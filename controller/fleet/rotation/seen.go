@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 )
 
 // exceptSeen is the exception for all unregistered clients that agents have reported. exceptUnseen is the exception for
@@ -135,7 +135,7 @@ func (s *viewLoader) mergeSightings(clients []ring.Client, named map[string]bool
 		}
 	}
 	for i := range out {
-		out[i].Detail, out[i].shown = s.describeSeen(distinct[i], out[i].Nodes)
+		out[i].Detail, out[i].cause = s.describeSeen(distinct[i], out[i].Nodes)
 	}
 	return out[:min(len(out), maxClients)], nil
 }
@@ -160,7 +160,7 @@ func (s *viewLoader) reconnectedClients(clients []ring.Client) (map[string]bool,
 	return back, nil
 }
 
-func (s *viewLoader) describeSeen(c ring.Client, nodes []string) (stored string, shown wording.Message) {
+func (s *viewLoader) describeSeen(c ring.Client, nodes []string) (detail string, _ cause.Cause) {
 	who := c.Address
 	if c.User != "" {
 		who += " as " + c.User
@@ -171,10 +171,10 @@ func (s *viewLoader) describeSeen(c ring.Client, nodes []string) (stored string,
 	to := shortNameList(nodes)
 	if s.r.phase == phases.Distribute {
 		return who + " speaks TLS to " + to + ": whether it trusts the new CA shows when it connects to a node that serves a leaf of it",
-			wording.Message{Code: wording.ClientUntested, Client: who, Others: to}
+			cause.Cause{Code: cause.ClientUntested, Client: who, Others: to}
 	}
 	return who + " speaks TLS to " + to + ", and was not seen to connect since a node serves a leaf of the new CA",
-		wording.Message{Code: wording.ClientNotBack, Client: who, Others: to}
+		cause.Cause{Code: cause.ClientNotBack, Client: who, Others: to}
 }
 
 func shortNameList(nodes []string) string {
@@ -203,14 +203,14 @@ func unseenClients(looks []ring.Look, speak map[string]bool) *Seen {
 			continue
 		}
 		if x.Nodes = append(x.Nodes, l.Node); reason == "" {
-			reason, x.shown = why, whyUnknown(l)
+			reason, x.cause = why, whyUnknown(l)
 		}
 	}
 	if len(x.Nodes) == 0 {
 		return nil
 	}
 	x.Detail = fmt.Sprintf("who speaks TLS to %s cannot be seen, or not since when: %s", shortNameList(x.Nodes), reason)
-	x.shown.Others = shortNameList(x.Nodes)
+	x.cause.Others = shortNameList(x.Nodes)
 	return &x
 }
 
@@ -230,15 +230,12 @@ func canaryGate(v View, who string) (out []Reason) {
 	}
 
 	if !v.canaryUp() {
-		return []Reason{{Message: "clients of the ring may not trust the new CA: one node gets a leaf of it first, and none is chosen or it is down",
-			Remedy: "wait, or start that node"}}
+		return []Reason{{Cause: cause.Cause{Code: cause.NoCanary}}}
 	}
 	for _, x := range v.awaitedClients(v.Canary) {
-		out = append(out, Reason{Node: shortName(v.Canary), Except: x.Name,
-			Shown:   wording.Message{Code: wording.CanaryWaits, Client: x.describe()},
-			Message: "is the first with a leaf of the new CA, and the others wait for a client of it: " + x.Detail,
-			Remedy: "let the client connect anew (its pool keeps old connections), and look at it if it cannot; or do not wait for it: `csm rotation resume --except " +
-				x.Name + " --reason ...`"})
+		r := x.reason(cause.CanaryWaits, v.Phase)
+		r.Node = shortName(v.Canary)
+		out = append(out, r)
 	}
 	return out
 }
@@ -266,8 +263,7 @@ func seenGate(v View, _ string) (out []Reason) {
 		return nil
 	}
 	for _, x := range v.awaitedClients("") {
-		out = append(out, Reason{Node: x.Name, Message: "may break: " + x.Detail, Shown: x.atRisk(),
-			Remedy: "let it connect anew, or name it: `csm rotation retire --except " + x.Name + " --reason ...`"})
+		out = append(out, x.reason(cause.MayLoseAccess, v.Phase))
 	}
 	return out
 }

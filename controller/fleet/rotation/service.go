@@ -13,8 +13,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -147,8 +147,7 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 			return p, fmt.Errorf("read the gateways of %s: %w", w.Cluster, err)
 		}
 		p.leaveOutGateways(gateways)
-		wordClients(p.Clients)
-		p.Blockers = View{}.worded(w.Cluster, p.Blockers)
+		describeClients(p.Clients)
 
 		blockers, notes, err := planCross(ctx, q, w, r.clock.Now())
 		if err != nil {
@@ -164,7 +163,8 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 			return p, err
 		}
 		obstacles, err := planObstacles(ctx, q, r.clock.Now(), p)
-		p.Holds = slices.Concat(renewals, obstacles, p.Holds)
+		p.Holds = rollout.Worded(w.Cluster, slices.Concat(renewals, obstacles, p.Holds))
+		p.Blockers = rollout.Worded(w.Cluster, p.Blockers)
 		return p, err
 	})
 }
@@ -191,7 +191,7 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 			Reason: reason, Exceptions: except,
 			Emergency: w.Emergency, Keep: w.Keep, Peers: w.Peers}))
 	if err != nil {
-		return Rotation{}, wording.RotationRefusals.Reword(err)
+		return Rotation{}, err
 	}
 	return r.Get(ctx, out.Name)
 }
@@ -211,7 +211,7 @@ func newProposal(name, actor, reason string, c proto.Message) state.Proposal {
 
 func (r *Rotations) propose(ctx context.Context, name, actor, reason string, c proto.Message) error {
 	_, err := r.log.Propose(ctx, newProposal(name, actor, reason, c))
-	return wording.RotationRefusals.Reword(err)
+	return err
 }
 
 // Control applies a verb: pause, resume or rollback. A resume stops waiting for the clients in except.
@@ -247,7 +247,7 @@ func (r *Rotations) PlanRetire(ctx context.Context, name string) (RetirePlan, er
 		p := retirePlan(x, v, r.gates)
 		p.Outgoing, err = s.outgoingCAs()
 		p.Reasons = v.worded(x.cluster, p.Reasons)
-		wordClients(p.Clients)
+		describeClients(p.Clients)
 		return p, err
 	})
 }
@@ -465,7 +465,7 @@ func readTimeline(ctx context.Context, q state.Querier, name string) ([]Timeline
 	return state.Collect(ctx, q, func(row state.Scanner) (e TimelineEntry, err error) {
 		var ms int64
 		err = row.Scan(&ms, &e.Phase, &e.Message, &e.Actor)
-		e.Time, e.Message = state.Time(ms), wording.History(e.Message)
+		e.Time = state.Time(ms)
 		return e, err
 	}, `SELECT time_ms, phase, message, actor FROM rotation_events WHERE rotation = ? ORDER BY idx, part`, name)
 }

@@ -2,9 +2,9 @@ package rotation
 
 import (
 	"context"
-	"fmt"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -36,11 +36,12 @@ func planSigners(ctx context.Context, q state.Querier, p *RotationPlan, now time
 
 	ca := resource.Last(a.Authority)
 	if len(a.Shared) > 0 {
-		p.Blockers = append(p.Blockers, Reason{Code: cqlStoreShared, Message: a.SharedProblem(), Remedy: orders.SplitRemedy})
+		p.Blockers = append(p.Blockers, Reason{Code: cqlStoreShared,
+			Cause: cause.Cause{Code: cause.StoreShared, Detail: a.SharedProblem(), Advice: orders.SplitRemedy}})
 	}
 	for _, node := range a.Unsigned {
 		p.Holds = append(p.Holds, Reason{Code: cqlUnsigned, Node: shortName(node),
-			Message: fmt.Sprintf("waits for a certificate from %s", ca), Remedy: fmt.Sprintf("see `csm ca orders %s`", ca)})
+			Cause: cause.Cause{Code: cause.AwaitsSigner, Node: node, Name: ca}})
 	}
 	return nil
 }

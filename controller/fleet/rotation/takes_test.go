@@ -37,7 +37,7 @@ func TestWhatNobodyKnowsANodeToTakeIsRefused(t *testing.T) {
 			t.Errorf("%s: %v", tt.name, got)
 		}
 		for _, r := range got {
-			if r.Code != "algorithm" || r.Message == "" || r.Remedy == "" {
+			if r.Code != "algorithm" || r.Cause.Remedy("") == "" {
 				t.Errorf("%s: %+v", tt.name, r)
 			}
 		}

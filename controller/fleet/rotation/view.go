@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
@@ -18,7 +19,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -262,7 +262,7 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 	for node, list := range out {
 		for i := range list {
 			if p, ok := proven[resource.Store(node, list[i].Name)]; ok {
-				list[i].LacksBefore = missingPreviousAnchor(p, back)
+				list[i].LacksBefore = lacksAnchor(p, back)
 			}
 		}
 	}
@@ -449,14 +449,14 @@ func (s *viewLoader) breakingClients() ([]Client, error) {
 		if own := l.Internal && logins[ledger.CommonNameOf(l.Subject)]; !own && !have[l.Subject] && !ofBundles(l) {
 			id := fmt.Sprintf("%.16x", l.SHA256)
 			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id], host: servedHost(l),
-				shown: wording.Message{Code: wording.ClientOfOutgoingCA, Client: l.Subject, Time: l.NotAfter},
+				cause: cause.Cause{Code: cause.ClientOfOutgoingCA, Client: l.Subject, Time: l.NotAfter},
 				Detail: fmt.Sprintf("%s uses a certificate of %s until %s, and has none of %s", l.Subject, which,
 					l.NotAfter.Format(time.DateOnly), other)})
 		}
 	})
 	if more {
 		out = append(out, Client{Name: exceptMore, Named: named[exceptMore],
-			shown:  wording.Message{Code: wording.ClientsUnchecked, Count: maxClients},
+			cause:  cause.Cause{Code: cause.ClientsUnchecked, Count: maxClients},
 			Detail: fmt.Sprintf("more than %d certificates of %s live: the rest was not looked at", maxClients, which)})
 	}
 	return out, err

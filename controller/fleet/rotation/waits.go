@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -155,7 +156,7 @@ func (r Rotation) wait(waves rollout.Rollout, now time.Time) (health.Condition, 
 
 	c := report(rotationBlocked, "waits for an operator: "+blocker.Message)
 	if blocker.Except == exceptUnseen {
-		return c.Fix(unknownClientsRemedy, waiveCommand(r.Phase, exceptUnseen)), true
+		return c.Fix(cause.UnseenClientsAdvice+"{}", "csm rotation "+r.Phase.ExceptionVerb()+" --except "+exceptUnseen+" --reason ..."), true
 	}
 	return blocker.Advise(c, "csm rotation explain"), true
 }

@@ -1,10 +1,10 @@
 package rotation
 
 import (
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -35,22 +35,15 @@ func TestWhichRotationsWaitForAPerson(t *testing.T) {
 	}
 }
 
-func TestUnknownClientsAreWordedForReadersOnly(t *testing.T) {
+func TestUnknownClientsAreNotCountedAsOne(t *testing.T) {
 	const cluster = "tenants/a/clusters/prod"
 	const node = cluster + "/nodes/n2"
 	unknown := unseenClients([]ring.Look{{Node: node, Time: time.Unix(1, 0), Unseen: "CQL is off"}}, map[string]bool{node: true})
 	v := View{Phase: phases.Reissued, Seen: []Seen{*unknown}}
 
-	stored := Gates{{"seen", []Step{StepRetire}, seenGate}}.Ask(StepRetire, v, "")
-	shown := v.worded(cluster, stored)[0]
-
-	if got, want := stored[0].Message, "may break: who speaks TLS to n2 cannot be seen, or not since when: CQL is off"; got != want {
-		t.Errorf("replicated message: got %q, want %q", got, want)
-	}
-	if got, want := shown.Message, "CSM cannot see the clients of n2: CQL is off"; !strings.HasSuffix(got, want) {
-		t.Errorf("shown message: got %q, want the end %q", got, want)
-	}
-	if got, want := shown.Remedy, "--except unseen --reason ... -c prod -T a`"; !strings.HasSuffix(got, want) {
-		t.Errorf("remedy: got %q, want the end %q", got, want)
+	want := cause.Cause{Code: cause.AllMayLoseAccess, Case: cause.ClientsUnseen, Verb: "retire", Except: exceptUnseen,
+		Detail: cause.Cause{Code: cause.ClientsUnknown, Others: "n2", Detail: "CQL is off"}.Message()}
+	if got := seenGate(v, "")[0].Cause; got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
 )
@@ -64,14 +63,10 @@ func (Rollouts) Status(ctx context.Context, q state.Querier, name string, now ti
 	}
 	var words []string
 	if r.Note != "" {
-		words = append(words, wording.History(r.Note))
+		words = append(words, r.Note)
 	}
-	for i, x := range r.Awaits {
-		if i == 3 {
-			words = append(words, "and more")
-			break
-		}
-		words = append(words, x.Shown.Or(x.Message))
+	if len(r.Awaits) > 0 {
+		words = append(words, rollout.Describe(r.Awaits))
 	}
 	return Rollout{Name: name, State: r.State, Detail: strings.Join(words, "; ")}, nil
 }

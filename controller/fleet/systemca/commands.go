@@ -4,7 +4,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -34,7 +33,7 @@ func decideStart(in *state.Deciding, c *clusterv1.StartSystemRotation) (*result,
 		return nil, gateError(p.Blockers)
 	}
 	if p.Hash != hex.EncodeToString(c.PlanHash) {
-		return nil, errStalePlan("controllers or administrators are others now")
+		return nil, errStalePlan("the controllers or administrators")
 	}
 
 	r := row{name: fmt.Sprintf("%s/rotations/r%d", authority.SystemName, in.Index), phase: phases.Distribute}
@@ -64,7 +63,8 @@ func (m machine) decideAdvance(in *state.Deciding, c *clusterv1.AdvanceSystemRot
 	case Turn:
 		out = giveTurn(r, d.Turn)
 	case Enter:
-		out = r.enter(d.Next, in.Now, fmt.Sprintf("every gate of %s holds: %s begins", r.phase, d.Next))
+		out = r.enter(d.Next, in.Now,
+			fmt.Sprintf(in.Sentence("all checks of phase %s passed; the phase is now %s", "every gate of %s holds: %s begins"), r.phase, d.Next))
 	}
 	out.Action = string(d.Action)
 	return out, nil
@@ -88,7 +88,7 @@ func decideControl(in *state.Deciding, c *clusterv1.ControlSystemRotation) (*res
 		return nil, errEnded(r)
 	}
 	if len(c.Exceptions) > 0 && c.Verb != "resume" {
-		return nil, fault.New(fault.Invalid, "bad-exceptions", "somebody is named with resume or retire").
+		return nil, fault.New(fault.Invalid, "bad-exceptions", "only resume and retire take exceptions").
 			Do("`csm rotation resume --system --except NAME --reason ...`")
 	}
 
@@ -99,7 +99,7 @@ func decideControl(in *state.Deciding, c *clusterv1.ControlSystemRotation) (*res
 	case "resume":
 		return resume(in, r, c)
 	case "rollback":
-		return rollback(r, in.Now, c.Reason)
+		return rollback(in, r, c.Reason)
 	}
 	return nil, fault.New(fault.Invalid, "bad-verb", "%.16q is nothing that a rotation can do", c.Verb).Do("use pause, resume or rollback")
 }
@@ -109,7 +109,7 @@ func resume(in *state.Deciding, r row, c *clusterv1.ControlSystemRotation) (*res
 	if err != nil {
 		return nil, err
 	}
-	exceptions, err := v.except(r, c.Exceptions, c.Reason)
+	exceptions, err := v.except(in, r, c.Exceptions, c.Reason)
 	if err != nil {
 		return nil, err
 	}
@@ -122,13 +122,13 @@ func resume(in *state.Deciding, r row, c *clusterv1.ControlSystemRotation) (*res
 
 // rollback makes the old root sign again; the new root is withdrawn later. It is refused after the retire, because some
 // verifiers may have dropped the old root. Apply refuses it if that root has expired.
-func rollback(r row, now time.Time, reason string) (*result, error) {
+func rollback(in *state.Deciding, r row, reason string) (*result, error) {
 	switch {
 	case r.phase == phases.Retire:
-		return nil, fault.New(fault.Refused, "retired", "the root before is withdrawn already").
-			Do("go on to the end; another change is another rotation")
+		return nil, fault.New(fault.Refused, "retired", "the rotation cannot roll back, because the old root is already retired").
+			Do("let the rotation finish; to change the root again, start a new rotation")
 	case r.phase.Undo():
-		return nil, fault.New(fault.Conflict, "undoing", "the rotation is on its way back already")
+		return nil, fault.New(fault.Conflict, "undoing", "the rotation is already rolling back").Do("follow it with `csm rotation status --system`")
 	case r.keyLost() && r.phase != phases.Distribute:
 		return nil, fault.New(fault.Refused, "key-lost", "the old root's key is lost, so it cannot sign identities again").
 			Do("finish the rotation: `csm rotation explain --system` shows what it waits for")
@@ -137,7 +137,7 @@ func rollback(r row, now time.Time, reason string) (*result, error) {
 	}
 
 	r.paused = false
-	return r.enter(phases.Undoing, now, "turned round: "+reason), nil
+	return r.enter(phases.Undoing, in.Now, in.Sentence("rollback started: ", "turned round: ")+reason), nil
 }
 
 // decideRetire withdraws the old root. An operator requests it, with the hash of the reviewed retire plan.
@@ -150,7 +150,7 @@ func (m machine) decideRetire(in *state.Deciding, c *clusterv1.RetireSystemRotat
 		return nil, errEnded(r)
 	case r.phase != phases.Reissued:
 		return nil, fault.New(fault.Refused, "rotation-phase",
-			"the rotation is in phase %s: the root before goes only when every identity is proved without it", r.phase).
+			"the old root can be retired only in phase reissued, when every identity uses the new root").
 			Do("see `csm rotation explain --system`")
 	case c.Reason == "":
 		return nil, fault.NoReason()
@@ -161,15 +161,15 @@ func (m machine) decideRetire(in *state.Deciding, c *clusterv1.RetireSystemRotat
 		return nil, err
 	}
 	if retirePlan(r, v, m.gates).Hash != hex.EncodeToString(c.PlanHash) {
-		return nil, errStalePlan("identities are others now")
+		return nil, errStalePlan("the controllers, agents or administrators")
 	}
 
-	exceptions, err := v.except(r, c.Exceptions, c.Reason)
+	exceptions, err := v.except(in, r, c.Exceptions, c.Reason)
 	if err != nil {
 		return nil, err
 	}
 	if reasons := m.gates.Ask(StepRetire, v); len(reasons) > 0 {
-		return nil, gateError(v.worded(reasons))
+		return nil, gateError(reasons)
 	}
 
 	event := "retired by hand: "
@@ -183,7 +183,7 @@ func (m machine) decideRetire(in *state.Deciding, c *clusterv1.RetireSystemRotat
 
 // except marks identities in the view, so that the gates no longer wait for them, and returns the exceptions to store.
 // names are as in the gates' reasons. A controller cannot be excepted; it must be removed.
-func (v *View) except(r row, names []string, reason string) (out []*resultsv1.SystemRotationResult_Exception, _ error) {
+func (v *View) except(in *state.Deciding, r row, names []string, reason string) (out []*resultsv1.SystemRotationResult_Exception, _ error) {
 	if len(names) > 0 && reason == "" {
 		return nil, fault.NoReason()
 	}
@@ -201,7 +201,7 @@ func (v *View) except(r row, names []string, reason string) (out []*resultsv1.Sy
 
 		v.Identities[i].Named = reason
 		out = append(out, &resultsv1.SystemRotationResult_Exception{Identity: v.Identities[i].id, Reason: reason,
-			Line: r.line("not waited for any more: " + n + ": " + reason)})
+			Line: r.line(in.Sentence("stopped waiting for ", "not waited for any more: ") + n + ": " + reason)})
 	}
 	return out, nil
 }
@@ -211,7 +211,7 @@ func errEnded(r row) error {
 		Do("see `csm rotation list --system`")
 }
 
-func errStalePlan(why string) error {
-	return fault.New(fault.Stale, "plan-hash", "the plan is not what would be done now: %s", why).
+func errStalePlan(what string) error {
+	return fault.New(fault.Stale, "plan-hash", "the plan is outdated: %s have changed", what).
 		Do("look at it again with `csm rotation plan --system`, or `retire --system --dry-run`")
 }

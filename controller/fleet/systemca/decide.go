@@ -1,6 +1,9 @@
 package systemca
 
-import "github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+import (
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+)
 
 // Action is what the state machine does next.
 type Action string
@@ -28,13 +31,11 @@ func (g Gates) Decide(v View) Decision {
 		return Decision{Action: Rest}
 	}
 	if v.Paused {
-		return Decision{Action: Wait,
-			Reasons: []Reason{{Code: "paused", Message: "a person paused it", Remedy: "`csm rotation resume --system --reason ...`"}}}
+		return Decision{Action: Wait, Reasons: []Reason{{Code: "paused", Cause: cause.Cause{Code: cause.SystemPaused}}}}
 	}
 	switch {
 	case v.Phase == phases.Reissued:
-		return Decision{Action: Wait, Reasons: append(g.Ask(StepRetire, v), Reason{Code: "by-hand",
-			Message: "the old root stays trusted until you retire it", Remedy: "`csm rotation retire --system --plan HASH --reason ...`"})}
+		return Decision{Action: Wait, Reasons: append(g.Ask(StepRetire, v), Reason{Code: "by-hand", Cause: cause.Cause{Code: cause.SystemAwaitsRetire}})}
 	case renewsIdentities(v.Phase):
 		if d, moving := g.nextTurn(v); moving {
 			return d
@@ -63,9 +64,7 @@ func (g Gates) nextTurn(v View) (Decision, bool) {
 		return Decision{Action: Wait, Reasons: reasons}, true
 	}
 	if next == v.Turn {
-		return Decision{Action: Wait,
-			Reasons: []Reason{{Code: "turn", Node: next, Message: "takes its new identity now; another controller has to see it",
-				Remedy: "see its log"}}}, true
+		return Decision{Action: Wait, Reasons: []Reason{{Code: "turn", Node: next, Cause: cause.Cause{Code: cause.RenewsIdentity}}}}, true
 	}
 	return Decision{Action: Turn, Turn: next}, true
 }

@@ -1,12 +1,10 @@
 package systemca
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 )
 
 // Step is a transition that could lock out an identity if it happened too early.
@@ -82,7 +80,6 @@ func eachIdentity(k Kind, ask func(s Step, v View, x Identity) *Reason) func(Ste
 				continue
 			}
 			if r := ask(s, v, x); r != nil {
-				r.Node = x.Name
 				out = append(out, *r)
 			}
 		}
@@ -94,21 +91,21 @@ func frozenGate(_ Step, v View) []Reason {
 	if v.Frozen == "" {
 		return nil
 	}
-	return []Reason{{Message: v.Frozen, Remedy: "lift the freeze: `csm system unfreeze`"}}
+	return []Reason{{Cause: cause.Cause{Code: cause.SystemFrozen, Detail: v.Frozen}}}
 }
 
 func pausedGate(_ Step, v View) []Reason {
 	if !v.Paused {
 		return nil
 	}
-	return []Reason{{Message: "a person paused it", Remedy: "`csm rotation resume --system`"}}
+	return []Reason{{Cause: cause.Cause{Code: cause.SystemPaused}}}
 }
 
 func signerGate(_ Step, v View) []Reason {
 	if v.Signer == "" {
 		return nil
 	}
-	return []Reason{{Message: v.Signer, Remedy: "roll back and start again: `csm rotation rollback --system`"}}
+	return []Reason{{Cause: cause.Cause{Code: cause.SystemCannotSign, Detail: v.Signer}}}
 }
 
 // reachableFor is how long a controller counts as reachable after another one spoke with it. Controllers probe each other
@@ -119,18 +116,14 @@ func seenGate(_ Step, v View, x Identity) *Reason {
 	if v.Now.Sub(x.Seen) <= reachableFor {
 		return nil
 	}
-	text := "was seen by no other controller since this began"
-	if !x.Seen.IsZero() {
-		text = "was last seen by another controller " + v.Now.Sub(x.Seen).Round(time.Second).String() + " ago"
-	}
-	return &Reason{Message: text, Remedy: "start it; one that is gone for good: `csm system remove NAME`"}
+	return v.reasonOf(x, cause.ControllerUnseen)
 }
 
 func controllerTrusts(s Step, v View, x Identity) *Reason {
 	if x.TrustsBefore && x.TrustsAfter {
 		return nil
 	}
-	return &Reason{Message: "does not hold both roots in its verifier", Remedy: "it takes them from the state by itself; see its log"}
+	return v.reasonOf(x, cause.LacksBothRoots)
 }
 
 // agentTrusts checks that an agent trusts the root that remains. A disconnected agent does not block the reissue,
@@ -144,10 +137,9 @@ func agentTrusts(s Step, v View, x Identity) *Reason {
 	case trusts, s == StepReissue && !x.Connected && !v.KeyLost:
 		return nil
 	case x.Seen.IsZero():
-		return &Reason{Message: "its agent was not seen since this began", Remedy: "start it; or name it: " + exceptCommand(v, x)}
+		return v.reasonOf(x, cause.NotConnectedSince)
 	}
-	return &Reason{Message: "its agent does not hold the root that stays in its verifier",
-		Remedy: "it takes it over its stream by itself; see its log"}
+	return v.reasonOf(x, cause.LacksRoot)
 }
 
 func leafGate(_ Step, v View, x Identity) *Reason {
@@ -155,18 +147,7 @@ func leafGate(_ Step, v View, x Identity) *Reason {
 	if x.Leaf == want {
 		return nil
 	}
-	r := &Reason{Message: "its identity is not of the root that stays", Remedy: "it renews by itself when its turn comes; see its log"}
-	switch {
-	case x.Kind == Admin:
-		r.Remedy = "let its holder run `csm status`, or run `csm-controller admin add " + shortName(x.Name) +
-			" --out FILE` on a controller; or name it: " + exceptCommand(v, x)
-	case x.Leaf == phases.Unknown:
-		r.Message, r.Remedy = "was not seen since this began", "start it"
-	}
-	if x.Kind == Agent {
-		r.Remedy += "; or name it: " + exceptCommand(v, x)
-	}
-	return r
+	return v.reasonOf(x, x.whyNotRenewed())
 }
 
 // issuedGate blocks on an identity if the outgoing root signed a certificate for it after its last seen leaf. The owner
@@ -178,12 +159,7 @@ func issuedGate(s Step, v View) (out []Reason) {
 			if !x.Stray || x.Leaf != wantedRoot(v.Phase) { // a wrong leaf is left to leafGate
 				return nil
 			}
-			r := &Reason{Message: "a certificate of the root that goes was signed for it after the one that it was seen with: it may be about to take it",
-				Remedy: "it renews by itself when its turn comes; see its log"}
-			if k == Agent {
-				r.Remedy += "; or name it: " + exceptCommand(v, x)
-			}
-			return r
+			return v.reasonOf(x, cause.MayInstallOutgoing)
 		})(s, v)...)
 	}
 	return out
@@ -195,21 +171,7 @@ func usedGate(_ Step, v View, x Identity) *Reason {
 	if x.Leaf != wantedRoot(v.Phase) || !x.Seen.IsZero() { // a wrong leaf is left to leafGate
 		return nil
 	}
-	return &Reason{Message: "has not used the certificate of the root that stays",
-		Remedy: "let " + shortName(x.Name) + " run `csm status` with it; or name " + shortName(x.Name) + ": " + exceptCommand(v, x)}
-}
-
-// exceptCommand returns the command with which an operator stops waiting for an identity.
-func exceptCommand(v View, x Identity) string {
-	verb := "resume"
-	if v.Phase == phases.Reissued {
-		verb = "retire"
-	}
-	back := ""
-	if x.Kind == Agent {
-		back = " (it comes back by `csm cluster join-command NODE --rejoin`)"
-	}
-	return fmt.Sprintf("`csm rotation %s --system --except %s --reason ...`%s", verb, x.Name, back)
+	return v.reasonOf(x, cause.IdentityUnused)
 }
 
 // forgottenGate checks that no verifier still trusts the outgoing root.
@@ -222,25 +184,7 @@ func forgottenGate(_ Step, v View) (out []Reason) {
 		if !holds || x.Named != "" && x.Kind != Controller {
 			continue
 		}
-		r := Reason{Node: x.Name, Message: "still holds the root that goes in its verifier",
-			Remedy: "it drops it by itself when it is connected"}
-		if x.Kind == Agent {
-			r.Remedy += "; or name it: " + exceptCommand(v, x)
-		}
-		out = append(out, r)
+		out = append(out, *v.reasonOf(x, cause.TrustsOutgoing))
 	}
 	return out
-}
-
-// gateError turns reasons into one fault, which gives the first in full and counts the others.
-func gateError(reasons []Reason) error {
-	first := reasons[0]
-	text := first.Message
-	if first.Node != "" {
-		text = first.Node + " " + text
-	}
-	if n := len(reasons) - 1; n > 0 {
-		text = fmt.Sprintf("%s (and %d more reasons)", text, n)
-	}
-	return fault.New(fault.Refused, "gate-"+first.Code, "%s", text).Do("%s; all reasons: `csm rotation explain --system`", first.Remedy)
 }

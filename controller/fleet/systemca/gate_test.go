@@ -98,7 +98,7 @@ func TestEachGateNoticesItsFault(t *testing.T) {
 			}
 			f.spoil(&v)
 			got := systemca.All().Ask(step, v)
-			if !slices.ContainsFunc(got, func(r systemca.Reason) bool { return r.Code == f.gate && r.Message != "" && r.Remedy != "" }) {
+			if !slices.ContainsFunc(got, func(r systemca.Reason) bool { return r.Code == f.gate && r.Cause.Remedy("") != "" }) {
 				t.Errorf("%s at %s: not noticed: %+v", f.gate, step, got)
 			}
 			if rest := systemca.All().Without(f.gate).Ask(step, v); len(rest) > 0 {

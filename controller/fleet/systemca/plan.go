@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -84,11 +85,10 @@ func buildPlan(ctx context.Context, q state.Querier, now time.Time, n NewRoot) (
 		return p, err
 	} else if ok {
 		p.Blockers = append(p.Blockers,
-			Reason{Code: "one-at-a-time", Message: "the rotation " + shortName(r.name) + " is under way",
-				Remedy: "wait for its end, or turn it round: `csm rotation rollback --system`"})
+			Reason{Code: "one-at-a-time", Cause: cause.Cause{Code: cause.SystemRotationRuns, Name: shortName(r.name)}})
 	}
 	if v.Frozen != "" {
-		p.Blockers = append(p.Blockers, Reason{Code: "frozen", Message: v.Frozen, Remedy: "lift the freeze: `csm system unfreeze`"})
+		p.Blockers = append(p.Blockers, Reason{Code: "frozen", Cause: cause.Cause{Code: cause.SystemFrozen, Detail: v.Frozen}})
 	}
 	p.Phases = []string{
 		"distribute: a new root is made; every controller and every agent takes it into its verifier beside the present one",

@@ -17,8 +17,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -111,7 +111,9 @@ const maxShown = 100
 // Plan says what a rotation would do, and changes nothing.
 func (r *Rotations) Plan(ctx context.Context, n NewRoot) (SystemPlan, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (SystemPlan, error) {
-		return buildPlan(ctx, q, r.clock.Now(), n)
+		p, err := buildPlan(ctx, q, r.clock.Now(), n)
+		p.Blockers = rollout.Worded("", p.Blockers)
+		return p, err
 	})
 }
 
@@ -128,7 +130,7 @@ func (r *Rotations) Start(ctx context.Context, n NewRoot, planHash, reason, acto
 	case len(p.Blockers) > 0:
 		return Rotation{}, gateError(p.Blockers)
 	case p.Hash != planHash: // check before creating a key
-		return Rotation{}, errStalePlan("controllers, administrators or the choices for the key have changed")
+		return Rotation{}, errStalePlan("the controllers, the administrators or the choices for the key")
 	}
 	s, err := r.roots.Succeed(ctx, p.options, actor)
 	if err != nil {
@@ -138,7 +140,7 @@ func (r *Rotations) Start(ctx context.Context, n NewRoot, planHash, reason, acto
 		Command: &clusterv1.StartSystemRotation{Root: s.Root, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew,
 			PlanHash: hash, Reason: reason}})
 	if err != nil {
-		return Rotation{}, wording.SystemRotationRefusals.Reword(err)
+		return Rotation{}, err
 	}
 	return r.Get(ctx, out.Name)
 }
@@ -154,7 +156,7 @@ func parsePlanHash(text string) ([]byte, error) {
 
 func (r *Rotations) propose(ctx context.Context, actor, reason string, c proto.Message) error {
 	_, err := r.log.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: c})
-	return wording.SystemRotationRefusals.Reword(err)
+	return err
 }
 
 // Control applies verb, which is "pause", "resume" or "rollback". except names identities to stop waiting for.
@@ -175,7 +177,7 @@ func (r *Rotations) PlanRetire(ctx context.Context, name string) (SystemRetirePl
 		}
 		v, err := loadView(ctx, q, r.clock.Now(), x)
 		p := retirePlan(x, v, r.gates)
-		p.Reasons = v.worded(p.Reasons)
+		p.Reasons = rollout.Worded("", p.Reasons)
 		return p, err
 	})
 }
@@ -267,7 +269,7 @@ func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Ro
 		return out, nil
 	}
 	d := r.gates.Decide(v)
-	out.Reasons, out.Next = v.worded(d.Reasons[:min(len(d.Reasons), maxShown)]), describeNext(v)
+	out.Reasons, out.Next = rollout.Worded("", d.Reasons[:min(len(d.Reasons), maxShown)]), describeNext(v)
 	if at, ok := x.retireTime(); ok {
 		out.Reasons = slices.DeleteFunc(out.Reasons, func(r Reason) bool { return r.Code == "by-hand" })
 		out.Next = "CSM withdraws the old root on " + at.Format(time.DateOnly) + "; to do it sooner: " +
@@ -337,7 +339,6 @@ func readTimeline(ctx context.Context, q state.Querier, name string) ([]SystemTi
 			return nil, err
 		}
 		e.Time = state.Time(ms)
-		e.Message = wording.History(e.Message)
 		out = append(out, e)
 	}
 	return out, rows.Err()

@@ -756,6 +756,26 @@ type CapacityForecast struct {
 	Renewals []DayEstimate   `json:"renewals"` // renewals of node certificates on each of the next 90 days
 }
 
+type Cause struct {
+	Advice string    `json:"advice,omitzero"` // the remedy that came with the detail
+	Case   string    `json:"case,omitzero"`   // the situation, if it changes the message or the remedy
+	Client string    `json:"client,omitzero"`
+	Code   string    `json:"code"` // tells apart the causes of one reason; a release may add some
+	Count  int       `json:"count,omitzero"`
+	Detail string    `json:"detail,omitzero"` // text from an agent, Cassandra, an operator or another check
+	Except string    `json:"except,omitzero"`
+	Name   string    `json:"name,omitzero"` // the member, run, CA or file that it is about
+	Node   string    `json:"node,omitzero"` // a node's full name, or the address of a member without an agent
+	Of     int       `json:"of,omitzero"`
+	Others string    `json:"others,omitzero"` // the other nodes or resources that take part
+	Port   string    `json:"port,omitzero"`
+	State  string    `json:"state,omitzero"` // of a run, or of a member in the ring
+	Store  string    `json:"store,omitzero"`
+	Time   time.Time `json:"time,omitzero"`
+	Verb   string    `json:"verb,omitzero"`  // the operation that takes the exception
+	WayOn  string    `json:"wayOn,omitzero"` // how the run can go on although the cause stays
+}
+
 type Certificate struct {
 	Actor           string            `json:"actor"` // who asked for it
 	Algorithm       string            `json:"algorithm"`
@@ -1856,8 +1876,9 @@ type Health struct {
 }
 
 type HealthReason struct {
-	Code string `json:"code"`
-	Text string `json:"text"`
+	Cause Cause  `json:"cause"`
+	Code  string `json:"code"`
+	Text  string `json:"text"`
 }
 
 type Held struct {
@@ -3264,6 +3285,7 @@ type Readiness struct {
 }
 
 type Reason struct {
+	Cause       *Cause    `json:"cause,omitzero"` // message and remedy as codes with fields
 	Code        string    `json:"code"`
 	Except      string    `json:"except,omitzero"` // the exception that ends this wait; unseen stands for an unknown number of clients
 	Message     string    `json:"message"`

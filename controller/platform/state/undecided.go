@@ -26,3 +26,11 @@ func DecideInApply[D proto.Message](a *Apply, decide func(*Deciding) (D, error))
 	}
 	return result, a.adopt(decision)
 }
+
+// Sentence returns the text to store. Until the upgrade from 1.2.0 is finalized, that is the text which 1.2.0 stores.
+func (d *Deciding) Sentence(text, released string) string {
+	if d.InForce(Release13) {
+		return text
+	}
+	return released
+}

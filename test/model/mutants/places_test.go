@@ -43,11 +43,11 @@ var places = []place{
 	{dir: "controller/fleet/ring"},
 
 	// Rotations and rollouts.
-	{dir: "controller/fleet/rotation", leftOut: `advance apply aside back closing commands cross csharp emergency expired gateways impact loaders
-		missed module notes obstacles outside partialtls peer plan reloadtrust remedies restore result rotation row service shown signers stages
+	{dir: "controller/fleet/rotation", leftOut: `advance apply aside back causes closing commands cross csharp emergency exceptions expired gateways impact loaders
+		missed module notes obstacles outside partialtls peer plan reloadtrust remedies restore result rotation row service signers stages
 		view waits waivers watch waves width`},
-	{dir: "controller/fleet/rollout", leftOut: `apply calendar facts history idle impact module obstacles outage pace plan read remedy restore
-		rollout rows shown signers start step verbs waits waivers watch width`},
+	{dir: "controller/fleet/rollout", leftOut: `apply calendar facts history idle impact module obstacles outage pace plan read reason restore
+		rollout rows signers start step verbs waits waivers watch width`},
 
 	// Who a caller is, what the caller may do, and which requests leave for another CA.
 	{dir: "controller/access/login", leftOut: `applyusers config events leavers module prune scopedkeys service sync tokenkeys users`},

@@ -57,3 +57,11 @@ const (
 	Neither Side = "neither"
 	Unknown Side = "unknown"
 )
+
+// ExceptionVerb returns the operation that takes an operator's exceptions in this phase.
+func (p Phase) ExceptionVerb() string {
+	if p == Reissued {
+		return "retire"
+	}
+	return "resume"
+}

@@ -123,31 +123,29 @@ export function MigrationProgress({ migration }: { migration: Migration }) {
   )
 }
 
-/** It takes the state of the stage client-certificates, which only a securing run has. */
-function plaintextRemedy(certificates?: string) {
-  if (certificates === 'skipped') return 'move each to TLS, or choose “Allow clients”'
+function plaintextRemedy(cause?: Schemas['Cause']) {
+  if (cause?.code === 'plaintext-client') return 'move each to TLS, or choose “Allow clients”'
 
   const remedy = 'move each to TLS with a certificate, or choose “Allow clients”'
-  if (certificates !== 'pending') return remedy
+  if (!cause?.case) return remedy
   return `${remedy}. If one cannot show a certificate, abort, and secure again without the stage client-certificates`
 }
 
 /** What the migration waits for. Plaintext clients have a table, so they share one finding. */
-function findingsOf({ awaits, quietSeconds, creator, secure }: Migration): Finding[] {
-  const certificates = secure?.stages?.find(({ name }) => name === 'client-certificates')?.state
+function findingsOf({ awaits, quietSeconds, creator }: Migration): Finding[] {
   const clients = (awaits ?? []).filter(({ code }) => code === 'plaintext-client').length
-  return (awaits ?? []).map(({ code, message, remedy, until }) => {
+  return (awaits ?? []).map(({ code, cause, message, remedy, until }) => {
     if (code === 'plaintext-client') {
       return {
         severity: 'warning',
         message: `the next pass would cut off ${count(clients, 'plaintext client')}`,
-        remedy: plaintextRemedy(certificates),
+        remedy: plaintextRemedy(cause),
       }
     }
     if (code === 'passwords-needed')
       return { severity: 'warning', message: `Waiting for the passwords from ${actorName(creator)}` }
     if (code === 'quiet-period' && until) {
-      const gap = message.match(/; .*/)?.[0] ?? '' // why CSM can miss a brief client
+      const gap = cause?.case === 'history-incomplete' ? `; CSM can miss a brief client: ${cause.others}` : ''
       return { message: `watching the clients for ${duration(1000 * quietSeconds)}, until ${exactTime(until)}${gap}` }
     }
     // A reason with a remedy needs an operator. The others end by themselves.
