@@ -231,14 +231,9 @@ func describePlan(p api.RotationPlan) string {
 	b.WriteString(reasonLines("refused", p.Blockers))
 	b.WriteString(reasonLines("holds", p.Holds))
 	b.WriteString(cli.RiskLines(p.Risks))
-	for _, x := range p.Clients {
-		fmt.Fprintf(&b, "client:  %s: %s\n", x.Name, x.Detail)
-	}
+	b.WriteString(clientLines(p.Clients))
 	for _, x := range p.Relaxed {
-		fmt.Fprintf(&b, "gives up: %s  [%s]\n  risk:    %s\n", x.GivesUp, x.Code, x.Risk)
-		for _, w := range x.Who {
-			fmt.Fprintf(&b, "  who:     %s\n", w)
-		}
+		fmt.Fprintf(&b, "gives up [%s]: %s; risk: %s\n", x.Code, x.GivesUp, x.Risk)
 	}
 
 	b.WriteString("phases:\n")
@@ -463,4 +458,17 @@ func rotationVerb(a *cli.App, verb, summary, example string) *cobra.Command {
 		}
 		return afterRotation(s, r, raw, want)
 	})
+}
+
+// maxPlanClients keeps a plan on one screen. The plan of the retire, which takes the exceptions, lists all clients.
+const maxPlanClients = 5
+
+func clientLines(clients []api.PlanClient) (text string) {
+	for _, x := range clients[:min(len(clients), maxPlanClients)] {
+		text += fmt.Sprintf("client:  %s: %s\n", x.Name, x.Detail)
+	}
+	if more := len(clients) - maxPlanClients; more > 0 {
+		text += fmt.Sprintf("client:  and %d more; -o json lists all\n", more)
+	}
+	return text
 }
