@@ -148,3 +148,17 @@ func TestOtherGoalsPlanAsIfAgentsReportedNoAuthorizer(t *testing.T) {
 		t.Errorf("the target was %+v", got)
 	}
 }
+
+func TestARunListsTheStageOnAccessThatItsOperatorSkipped(t *testing.T) {
+	r := toSecure(t, 1, stock, migration.StageChosenAccess)
+	r.start()
+
+	stages := r.status().Secure.Stages
+	at := slices.IndexFunc(stages, func(s migration.SecureStage) bool { return s.Name == migration.StageChosenAccess })
+	if at < 0 {
+		t.Fatalf("the run does not list the stage: %+v", stages)
+	}
+	if got := stages[at]; got.State != "skipped" || got.Optional {
+		t.Errorf("got %+v, want a skipped stage without which the cluster is not secured", got)
+	}
+}

@@ -54,7 +54,7 @@ func TestEveryStageCompletes(t *testing.T) {
 	u.must(json.Unmarshal([]byte(u.prints(0, "cluster secure dev --dry-run -o json")), &p))
 
 	for flag, want := range map[string][]string{"--skip": p.Secure.CanSkip, "--add": p.Secure.CanAdd} {
-		got := u.completions("cluster secure "+flag, "")
+		got := u.completions("cluster secure dev "+flag, "")
 		if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
 			t.Errorf("%s: got %v, want %v", flag, got, want)
 		}
