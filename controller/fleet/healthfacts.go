@@ -21,6 +21,7 @@ func (n Node) healthFacts() nodehealth.Node {
 	a, i := n.Agent, n.Instance
 	out := nodehealth.Node{Name: n.Name, State: n.State, StateReason: n.StateReason, Onboarded: n.lifecycle.Onboarded > 0,
 		Running: i.Running, PortsKnown: i.StoragePort > 0, HasHostID: i.HostID != "", Findings: i.Findings,
+		InPod: n.reported.GetMigration().GetDoors().GetFollowsManifest(),
 		Agent: nodehealth.Agent{Version: a.Version, Mode: a.Mode, Hold: a.Hold, Controller: a.Controller, Connected: a.Connected,
 			Orphaned: a.orphaned, Pushed: a.Pushed, Transition: a.Transition, Joined: a.Joined}}
 	for _, s := range n.Stores {

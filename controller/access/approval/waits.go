@@ -49,9 +49,9 @@ func waitOf(a Approval) health.Condition {
 	id := resource.Last(a.Name)
 	if a.State == Approved {
 		return approvalUnused.On(a.Name, "request %s is approved, and waits for its requester", id).From(a.CreateTime).
-			Fix("only the requester can complete it, with {}", "csm approval fetch "+id)
+			Fix("only the requester can complete it, with {}", "csm approval fetch "+id).Via(health.OpenApprovals)
 	}
 	return approvalPending.On(a.Name, "request %s waits for approval by a security officer until %s",
 		id, a.ExpireTime.UTC().Format(time.RFC3339)).From(a.CreateTime).
-		Fix("review it with {}, then approve or deny it", "csm approval get "+id)
+		Fix("review it with {}, then approve or deny it", "csm approval get "+id).Via(health.OpenApprovals)
 }

@@ -53,5 +53,5 @@ func (c Connection) oneReplicaCondition() health.Condition {
 	return loginsReadOneReplica.On(Name(c.Cluster), "these nodes read roles from one replica of three, which may have missed a revocation: %s",
 		strings.Join(c.Status.OneReplicaReaders, ", ")).
 		Fix("{} restarts them with "+authreads.Default+"; on a secured cluster, CSM repairs system_auth each minute until then",
-			"csm cluster secure "+resource.Last(c.Cluster)+" --add quorum-logins")
+			"csm cluster secure "+resource.Last(c.Cluster)+" --add quorum-logins").Via(health.SecureCluster)
 }

@@ -264,8 +264,8 @@ func (c Connection) securingConditions() []health.Condition {
 		remedy += "; if you dropped it on purpose, run `csm db accept " + roles.SuperuserRole(c.Role) + " -c " + id + "`"
 	}
 	return []health.Condition{
-		securingOutdated.On(Name(c.Cluster), "%s", strings.Join(lacks, "; ")).Fix(remedy, "csm cluster secure "+id),
-		unknown.Fix("drop those that you do not know, and run {} for the others", "csm db accept ROLE -c "+id),
+		securingOutdated.On(Name(c.Cluster), "%s", strings.Join(lacks, "; ")).Fix(remedy, "csm cluster secure "+id).Via(health.SecureCluster),
+		unknown.Fix("drop those that you do not know, and run {} for the others", "csm db accept ROLE -c "+id).Via(health.OpenDatabase),
 	}
 }
 

@@ -40,5 +40,5 @@ func (c Connection) defaultPasswordConditions() []health.Condition {
 		return nil
 	}
 	return []health.Condition{defaultPasswordSet.On(Name(c.Cluster), "the role cassandra still has its default password").
-		Fix("change it with ALTER ROLE, or retire the role with {}", "csm cluster secure "+resource.Last(c.Cluster))}
+		Fix("change it with ALTER ROLE, or retire the role with {}", "csm cluster secure "+resource.Last(c.Cluster)).Via(health.SecureCluster)}
 }

@@ -84,7 +84,8 @@ func (s *Service) EndingConditions(ctx context.Context) (out []health.Condition,
 
 	for _, cluster := range slices.Sorted(maps.Keys(byCluster)) {
 		out = append(out, accessEnding.On(Name(cluster), "not every node has shown the end of these logins yet: %s", firstFew(byCluster[cluster])).
-			Fix("this takes a few seconds; {} lists them", "csm db roles -c "+resource.Last(cluster)+" --state ending"))
+			Fix("this takes a few seconds; {} lists them", "csm db roles -c "+resource.Last(cluster)+" --state ending").
+			Via(health.OpenDatabase))
 	}
 	return out, nil
 }
@@ -144,22 +145,28 @@ func (c Connection) Conditions(counts RoleCounts) (out []health.Condition) {
 	}
 
 	out = []health.Condition{
-		problem(accessNotEnded, counts.endingProblem).Fix("CSM keeps trying; {} lists the roles", "csm db roles"+flag+" --state ending"),
-		problem(databaseUnreachable, c.Status.Problem).Fix("{} tries again", "csm db check"+flag),
-		problem(rolePending, counts.pendingProblem).Fix("CSM keeps trying; {} lists the roles", "csm db roles"+flag+" --state pending"),
+		problem(accessNotEnded, counts.endingProblem).Fix("CSM keeps trying; {} lists the roles", "csm db roles"+flag+" --state ending").
+			Via(health.OpenDatabase),
+		problem(databaseUnreachable, c.Status.Problem).Fix("{} tries again", "csm db check"+flag).Via(health.OpenDatabase),
+		problem(rolePending, counts.pendingProblem).Fix("CSM keeps trying; {} lists the roles", "csm db roles"+flag+" --state pending").
+			Via(health.OpenDatabase),
 		problem(accessCannotEnd, c.Status.CannotEnd).Do("use CassandraAuthorizer and an authenticator on every node"),
-		problem(roleDrift, drift).Fix("`csm db plan` shows the difference, and {} restores the roles", "csm db apply"+flag),
+		problem(roleDrift, drift).Fix("`csm db plan` shows the difference, and {} restores the roles", "csm db apply"+flag).
+			Via(health.ApplyRoles),
 		problem(roleBlocked, counts.activeProblem).
-			Fix("the role differs from its declaration, and apply cannot restore it; {} lists all such roles", "csm db plan"+flag),
+			Fix("the role differs from its declaration, and apply cannot restore it; {} lists all such roles", "csm db plan"+flag).
+			Via(health.ApplyRoles),
 		c.superuserCondition(),
 		c.undroppedCondition(),
 		c.replicationCondition(),
 		c.repairCondition(),
 		c.oneReplicaCondition(),
 		c.settingsCondition(),
-		problem(broadAccess, c.Status.Broad).Fix("{} finds the permissions that they use", "csm db observe"+flag+" --for 7d"),
+		problem(broadAccess, c.Status.Broad).Fix("{} finds the permissions that they use", "csm db observe"+flag+" --for 7d").
+			Via(health.ObserveRoles),
 		problem(groupRemovalHeld, firstFew(held)).
-			Fix("these people keep their access; correct the directory, or run {} and have it approved", "csm db apply"+flag),
+			Fix("these people keep their access; correct the directory, or run {} and have it approved", "csm db apply"+flag).
+			Via(health.ApplyRoles),
 		problem(groupNotSynced, firstFew(failed)).Do("see `csm user directory test`; CSM keeps trying"),
 	}
 	return slices.DeleteFunc(append(out, c.securingConditions()...), func(c health.Condition) bool { return c.Message == "" })

@@ -154,7 +154,8 @@ func (c Connection) superuserCondition() health.Condition {
 	id := resource.Last(c.Cluster)
 	condition := unknownSuperuser.On(Name(c.Cluster), "logins that CSM does not know as superusers can read and change everything: %s", firstQuoted(names))
 	condition.Affected, condition.Parts = len(names), strings.Join(names, "\n")
-	return condition.Fix("drop each that you do not know in `csm db shell -c "+id+"`, and run {} for the others", "csm db accept ROLE -c "+id)
+	return condition.Fix("drop each that you do not know in `csm db shell -c "+id+"`, and run {} for the others", "csm db accept ROLE -c "+id).
+		Via(health.OpenDatabase)
 }
 
 func applyKnownSuperusers(a *state.Apply, c *clusterv1.SetKnownSuperusers) (*clusterv1.Empty, error) {

@@ -170,12 +170,16 @@ func (c Connection) replicationCondition() health.Condition {
 
 	condition, secure := kind.On(Name(c.Cluster), "%s", w.Message), "csm cluster secure "+resource.Last(c.Cluster)
 	switch {
+	case !w.Secured && w.Joining:
+		return condition.Fix(w.Remedy, "csm db check").Via(health.OpenDatabase)
 	case !w.Secured:
 		return condition.Do(w.Remedy)
 	case !c.Status.MayReplicate:
-		return condition.Fix("{} corrects the replication, and lets CSM do so from then on; by hand: "+w.Remedy, secure)
+		return condition.Fix("{} corrects the replication, and lets CSM do so from then on; by hand: "+w.Remedy, secure).
+			Via(health.SecureCluster)
 	case w.Joining:
 		return condition.Do("start its nodes; CSM adds the replicas when they are in the ring")
 	}
-	return condition.Fix("CSM corrects this when all nodes are up and no freeze or restore holds it; {} tries now; by hand: "+w.Remedy, secure)
+	return condition.Fix("CSM corrects this when all nodes are up and no freeze or restore holds it; {} tries now; by hand: "+w.Remedy, secure).
+		Via(health.SecureCluster)
 }

@@ -114,15 +114,16 @@ func (c Connection) revivedConditions(counts RoleCounts) []health.Condition {
 	switch old := c.Status.rolesWithOldPasswords(); {
 	case c.Status.LoginRefused:
 		return []health.Condition{accessRevived.On(Name(c.Cluster), "the cluster refuses the password of CSM's role %s, as it does after "+
-			"a restore of Cassandra, so CSM cannot tell whether ended roles are back", c.Role).Fix("run {}", "csm db connect"+flag)}
+			"a restore of Cassandra, so CSM cannot tell whether ended roles are back", c.Role).Fix("run {}", "csm db connect"+flag).
+			Via(health.ConnectDatabase)}
 	case len(old) > 0:
 		return []health.Condition{accessRevived.On(Name(c.Cluster), "roles with a password that had been replaced, as after a restore of "+
 			"Cassandra: %s", firstFew(old)).
-			Fix("run {}", "csm db change-passwords"+flag)}
+			Fix("run {}", "csm db change-passwords"+flag).Via(health.OpenDatabase)}
 	case counts.revived > 0:
 		return []health.Condition{accessRevived.On(Name(c.Cluster), "roles that may give access that has ended: %d, such as %s",
 			counts.revived, counts.firstRevived).
-			Fix("`csm db roles` shows each cause, and {} takes undeclared access away", "csm db apply"+flag+" -f FILE")}
+			Fix("`csm db roles` shows each cause, and {} takes undeclared access away", "csm db apply"+flag+" -f FILE").Via(health.ApplyRoles)}
 	}
 	return nil
 }

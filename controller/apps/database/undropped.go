@@ -36,7 +36,7 @@ func (c Connection) undroppedCondition() health.Condition {
 		return health.Condition{}
 	}
 	return revokedLoginWorks.On(Name(c.Cluster), "logins that an access review has revoked still work: %s", firstQuoted(c.Status.Undropped)).
-		Fix("run DROP ROLE for each in {}", "csm db shell -c "+resource.Last(c.Cluster))
+		Fix("run DROP ROLE for each in {}", "csm db shell -c "+resource.Last(c.Cluster)).Via(health.OpenDatabase)
 }
 
 func firstQuoted(names []string) string {

@@ -39,7 +39,8 @@ func (s Service) revokedBundleConditions(ctx context.Context) (out []health.Cond
 	for _, v := range versions {
 		if id := resource.Last(v.Bundle); !isNamed[v.Cluster] {
 			out = append(out, revokedBundleWorks.On(v.Cluster, "version %d of the bundle %s still works, although its certificate is revoked", v.Number, id).
-				Fix("CSM ends it within seconds; otherwise run {}", fmt.Sprintf("csm bundle revoke %s --version %d", id, v.Number)))
+				Fix("CSM ends it within seconds; otherwise run {}", fmt.Sprintf("csm bundle revoke %s --version %d", id, v.Number)).
+				Via(health.OpenBundle.On(v.Bundle)))
 		}
 		isNamed[v.Cluster] = true
 	}

@@ -30,7 +30,10 @@ var (
 )
 
 // An orphan is a bundle or a login whose application is deleted.
-type orphan struct{ label, command string }
+type orphan struct {
+	label, command string
+	action         health.Action
+}
 
 // orphanConditions returns at most one condition for each cluster.
 func (s Service) orphanConditions(ctx context.Context) ([]health.Condition, error) {
@@ -74,7 +77,7 @@ func readOrphans(ctx context.Context, q state.Querier, cluster string) (all []or
 			return nil, err
 		}
 		if id := resource.Last(b.Name); len(b.Live()) > 0 && (deleted[b.Application] || !app.ExistedAt(b.CreateTime)) {
-			all = append(all, orphan{"the bundle " + id, "csm bundle revoke " + id})
+			all = append(all, orphan{"the bundle " + id, "csm bundle revoke " + id, health.OpenBundle.On(b.Name)})
 		}
 	}
 	if len(deleted) == 0 {
@@ -88,7 +91,8 @@ func readOrphans(ctx context.Context, q state.Querier, cluster string) (all []or
 		for _, r := range relatedRoles(app, owned, bundles) {
 			isLeft := r.Login && (r.fate == dropped || r.fate == sharedLogin)
 			if isLeft && !isNewerThanBundles(r.Role, name, bundles) {
-				all = append(all, orphan{"the login " + r.Name, "csm db revoke --role " + shell.Join(r.Name) + " -c " + resource.Last(cluster)})
+				all = append(all, orphan{"the login " + r.Name,
+					"csm db revoke --role " + shell.Join(r.Name) + " -c " + resource.Last(cluster), health.OpenDatabase})
 			}
 		}
 	}
@@ -110,7 +114,7 @@ func describeOrphans(cluster string, all []orphan) health.Condition {
 
 	c := accessOrphaned.On(cluster, "a deleted application can still get in with %s", firstFew(labels))
 	c.Affected = len(all)
-	return c.Fix("end each, the first with {}; its plan names who still uses it", all[0].command)
+	return c.Fix("end each, the first with {}; its plan names who still uses it", all[0].command).Via(all[0].action)
 }
 
 // halfEndedConditions reports the accounts that ended before the upgrade, and have not changed since. Disabling the user again

@@ -61,7 +61,12 @@ func (s Store) HasForgottenCA(ctx context.Context, q state.Querier, since uint64
 // ForgottenCARemedy says how to end the wait of such stores.
 func ForgottenCARemedy(cluster string) string {
 	return fmt.Sprintf("repeat your newest set-signer command, if it is newer than the backup; then run "+
-		"`csm cluster set-cql-ca %s --ca CA --reason WHY`; --own gives the port CSM's certificate", resource.Last(cluster))
+		"`%s`; --own gives the port CSM's certificate", ForgottenCACommand(cluster))
+}
+
+// ForgottenCACommand returns the command of ForgottenCARemedy.
+func ForgottenCACommand(cluster string) string {
+	return "csm cluster set-cql-ca " + resource.Last(cluster) + " --ca CA --reason WHY"
 }
 
 type anchor struct {

@@ -67,7 +67,7 @@ func Condition(ctx context.Context, q state.Querier, node string) (*health.Condi
 	}
 	c := copiedState.On(node, "the identity of this node came from machines %s", strings.Join(list, " and ")).From(state.Time(since)).
 		Fix("keep one machine with {}; if the copy may be stolen, run `csm node rejoin "+resource.Short(node)+"` instead",
-			"csm node resume "+resource.Short(node)+" --keep MACHINE --reason ... --yes")
+			"csm node resume "+resource.Short(node)+" --keep MACHINE --reason ... --yes").Via(health.ResumeNode)
 	return &c, nil
 }
 

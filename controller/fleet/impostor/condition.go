@@ -53,7 +53,8 @@ func describe(cluster string, all []impostor, isPartial bool) health.Condition {
 	if first.application != "" {
 		remedy += fmt.Sprintf("; or, if %[1]s runs on the nodes, run `csm app update %[1]s --allow-node-names`", first.application)
 	}
-	return c.Fix(remedy, "csm certificate revoke "+first.fingerprint[:shortFingerprint]+" --why privilegeWithdrawn")
+	return c.Fix(remedy, "csm certificate revoke "+first.fingerprint[:shortFingerprint]+" --why privilegeWithdrawn").
+		Via(health.OpenCertificates)
 }
 
 func (i impostor) String() string {

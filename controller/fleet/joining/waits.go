@@ -25,7 +25,7 @@ func (j *Joining) Waits(ctx context.Context) ([]health.Condition, error) {
 
 		c := joinPending.On(cluster, "requests to join wait for an operator's approval: %d", hosts).From(since)
 		c.Affected = hosts
-		return c.Fix("check each host with {}, then approve or deny it", "csm node list --pending"), nil
+		return c.Fix("check each host with {}, then approve or deny it", "csm node list --pending").Via(health.OpenCluster), nil
 	}, `SELECT cluster, count(*), min(created_ms) FROM join_requests WHERE state = ? AND seen_ms > ? GROUP BY cluster ORDER BY cluster`,
 		requestPending, j.clock.Now().Add(-PendingTTL).UnixMilli())
 }

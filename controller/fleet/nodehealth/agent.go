@@ -32,15 +32,15 @@ func (n Node) membershipProblems() []problem {
 			Do("to manage the ring again, create a cluster with another name and join its nodes to it"))}
 	case n.State == pending:
 		return []problem{onlyBlocking("not-joined", n.describe("no agent has joined yet").
-			Fix("run the output of {} on the node", "csm cluster join-command "+n.shortName()))}
+			Fix("run the output of {} on the node", "csm cluster join-command "+n.shortName()).Via(health.AddNodes))}
 	case n.State == suspended:
 		return []problem{blocking(AgentSuspended.On(n.Name, "the agent is suspended: %s", n.StateReason).
 			Fix("if its disk or keys may be in other hands, do not resume it: run `csm node remove "+n.shortName()+" --stolen --reason ...`. "+
-				"Otherwise run {}", "csm node resume "+n.shortName()+" --reason ..."))}
+				"Otherwise run {}", "csm node resume "+n.shortName()+" --reason ...").Via(health.ResumeNode))}
 	case n.State == revoked:
 		return []problem{onlyBlocking("agent-revoked", n.describe("the agent is revoked: %s", n.StateReason).
 			Fix("if the node has left for good, `csm node delete "+n.shortName()+" --reason ...` frees its name; to use it again, run {}",
-				"csm node rejoin "+n.shortName()))}
+				"csm node rejoin "+n.shortName()).Via(health.RejoinNode))}
 	case supported.IsTooOld(n.Agent.Version) && !n.Agent.Pushed: // the next push brings the controller's own agent
 		return []problem{blocking(agentTooOld.On(n.Name, "the controllers refuse csm-agent %s, so the node's certificates are not renewed",
 			n.Agent.Version).Do("upgrade csm-agent on the node to " + supported.Oldest + " or later; Cassandra needs no restart"))}
@@ -53,7 +53,7 @@ func (n Node) membershipProblems() []problem {
 func (n Node) stopProblems() (out []problem) {
 	if z := n.Frozen; z != nil && z.Until.IsZero() {
 		out = append(out, onlyBlocking("frozen", n.describe("frozen (%s) by %s: %s", z.Scope, z.Actor, z.Reason).
-			Fix("run {}", UnfreezeCommand(z.Scope))))
+			Fix("run {}", UnfreezeCommand(z.Scope)).Via(health.Unfreeze.On(z.Scope))))
 	}
 
 	switch {

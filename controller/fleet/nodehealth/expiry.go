@@ -16,7 +16,8 @@ var expiresFrozen = health.Define(health.Kind{Type: "expires-frozen", Scope: hea
 // JudgeFrozenExpiry returns the condition of a resource whose first certificate expires after left, under the freeze of scope.
 func JudgeFrozenExpiry(name, scope, message string, left time.Duration) health.Condition {
 	return expiresFrozen.On(name, "%s", message).WorstIf(left < 24*time.Hour).
-		Fix("run {} in time: nothing is renewed before; do not restart a node whose certificate has expired", UnfreezeCommand(scope))
+		Fix("run {} in time: nothing is renewed before; do not restart a node whose certificate has expired", UnfreezeCommand(scope)).
+		Via(health.Unfreeze.On(scope))
 }
 
 // UnfreezeCommand returns the command that lifts the freeze of a scope.
@@ -33,11 +34,11 @@ func UnfreezeCommand(scope string) string {
 }
 
 // RenewCommand returns the command that gets a node a new certificate. CSM renews only the stores that it has taken over.
-func RenewCommand(node string, foreign bool) string {
+func RenewCommand(node string, foreign bool) (line string, _ health.Action) {
 	if foreign {
-		return "csm cluster adopt " + resource.Segment(node, "clusters")
+		return "csm cluster adopt " + resource.Segment(node, "clusters"), health.AdoptCluster
 	}
-	return "csm node renew " + resource.Short(node) + " --wait"
+	return "csm node renew " + resource.Short(node) + " --wait", health.RenewNode
 }
 
 func (n Node) expiryConditions(now time.Time) (out []health.Condition) {
@@ -50,8 +51,9 @@ func (n Node) expiryConditions(now time.Time) (out []health.Condition) {
 		if left <= 0 {
 			format = "the certificate of store %s expired at %s: do NOT restart Cassandra on this node"
 		}
+		renew, action := RenewCommand(n.Name, s.Foreign)
 		c := health.LeafExpires.On(n.Name, format, s.ID, formatTime(s.NotAfter)).WorstIf(left <= health.LeafError).
-			Fix("`csm why "+n.shortName()+"` says why; {} replaces it", RenewCommand(n.Name, s.Foreign))
+			Fix("`csm why "+n.shortName()+"` says why; {} replaces it", renew).Via(action)
 		if f, blocked := n.blockerOf(s); blocked && n.isCondition(f) {
 			c.CausedBy = f.Code
 		}

@@ -148,6 +148,26 @@ func (n Node) blockerOf(s Store) (Finding, bool) {
 	return Finding{}, false
 }
 
+// commandFor returns the command that cures a finding, or nil. An agent reports its remedy only as text.
+func (n Node) commandFor(f Finding) *health.RemedyCommand {
+	switch f.Code {
+	case "cql-plaintext", "internode-partly", "internode-plaintext", "optional":
+		return health.SecureCluster.Command(n.Name, "csm cluster secure")
+	case "name-not-certified":
+		if n.InPod { // the remedy may be a change of its pod rule, which a renewal must follow
+			return health.RenewNode.Command(n.Name, "csm node renew "+n.shortName())
+		}
+		fallthrough
+	case "address-not-certified", "address-refused", "client-name-not-certified":
+		return health.KeepNames.Command(n.Name, "csm cluster keep-names")
+	case addressChanges.Type:
+		return health.SetNodeNames.Command(n.Name, "csm node set-names "+n.shortName()+" --ip ADDRESS")
+	case "agent-login-lost", "queries-fail":
+		return health.OpenDatabase.Command(n.Name, "csm db check")
+	}
+	return nil
+}
+
 // findingConditions reports the errors that the agent found in cassandra.yaml, agent.yaml, the stores or the disk.
 func (n Node) findingConditions() (out []health.Condition) {
 	for _, f := range n.Findings {
@@ -156,6 +176,7 @@ func (n Node) findingConditions() (out []health.Condition) {
 		}
 
 		c := health.KindOf(f.Code).On(n.Name, "%s", f.Message).Do(f.Remedy)
+		c.Command = n.commandFor(f)
 		if f.Blocks && n.isManaged() {
 			c.Message += "; the agent renews nothing in that store until this is corrected"
 		}

@@ -29,6 +29,8 @@ type Node struct {
 	PortsKnown, HasHostID bool
 	Findings              []Finding
 	Stores                []Store
+	// InPod means that a manifest defines its files.
+	InPod bool
 	// Onboarded means that stores of another CA may take our anchors.
 	Onboarded bool
 	// Released, Frozen and Claim are nil unless the cluster is released, a freeze covers the node, or a move is open.
@@ -157,10 +159,11 @@ func (n Node) Conditions(now time.Time) []health.Condition {
 
 // Obstacle is a state of a node that stops its certificates from changing until an operator acts.
 type Obstacle struct {
-	Code    string `json:"code" doc:"stable word, such as not-onboarded, not-taken-over, store-blocked, gave-up, mode, held or frozen"`
-	Store   string `json:"store,omitempty" doc:"store that it concerns; empty: the whole node"`
-	Message string `json:"message"`
-	Remedy  string `json:"remedy" doc:"what the operator must do"`
+	Code    string                `json:"code" doc:"stable word, such as not-onboarded, not-taken-over, store-blocked, gave-up, mode, held or frozen"`
+	Store   string                `json:"store,omitempty" doc:"store that it concerns; empty: the whole node"`
+	Message string                `json:"message"`
+	Remedy  string                `json:"remedy" doc:"what the operator must do"`
+	Command *health.RemedyCommand `json:"command,omitempty" doc:"the command of the remedy, if it has one"`
 }
 
 // Obstacles lists the node's obstacles in the order in which an operator should remove them.
@@ -173,7 +176,7 @@ func (n Node) Obstacles() (out []Obstacle) {
 
 	for _, p := range all {
 		if p.obstacle != "" {
-			out = append(out, Obstacle{Code: p.obstacle, Store: p.store, Message: p.Message, Remedy: p.Remedy})
+			out = append(out, Obstacle{Code: p.obstacle, Store: p.store, Message: p.Message, Remedy: p.Remedy, Command: p.Command})
 		}
 	}
 	return out

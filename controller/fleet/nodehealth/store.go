@@ -74,7 +74,8 @@ func (n Node) storeProblems() (out []problem) {
 
 		if f := s.Failure; f.isRetried() && len(found) == 0 {
 			found = append(found, problem{Condition: renewalFails.On(n.Name, "store %s cannot be renewed: %s", s.ID, f.Detail).From(f.Time).
-				Fix("correct the cause; the agent retries after a pause, and {} does so at once", "csm node renew "+n.shortName()),
+				Fix("correct the cause; the agent retries after a pause, and {} does so at once", "csm node renew "+n.shortName()).
+				Via(health.RenewNode),
 				expected: n.State != active || !n.isManaged()})
 		}
 
@@ -104,18 +105,18 @@ func (n Node) fileProblems(s Store) (out []problem) {
 	case s.State == "failed":
 		out = append(out, problem{Condition: storeFailed.On(n.Name, "the agent could neither install nor restore store %s: %s",
 			s.ID, s.Detail).
-			Fix("run `csm-agent doctor` on the node, then {}", "csm node renew "+n.shortName())})
+			Fix("run `csm-agent doctor` on the node, then {}", "csm node renew "+n.shortName()).Via(health.RenewNode)})
 	case s.State == "contested":
 		out = append(out, blocking(storeContested.On(n.Name, "another tool writes store %s: %s", s.ID, s.Detail).
 			Fix("stop the other tool, then run {} on the node", "csm-agent release")))
 	case rolledBack:
 		out = append(out, problem{Condition: storeRolledBack.On(n.Name, "the last install of store %s was rolled back: %s", s.ID, detail).
-			Fix("{} shows the cause and what follows", "csm why "+n.shortName())})
+			Fix("{} shows the cause and what follows", "csm why "+n.shortName()).Via(health.OpenNode)})
 	}
 
 	if s.Revoked {
 		out = append(out, problem{Condition: leafRevoked.On(n.Name, "store %s still holds a certificate that was revoked", s.ID).
-			Fix("{} replaces it", "csm node renew "+n.shortName())})
+			Fix("{} replaces it", "csm node renew "+n.shortName()).Via(health.RenewNode)})
 	}
 	return out
 }
@@ -144,10 +145,10 @@ func (n Node) foreignConditions(s Store) []health.Condition {
 			Do("follow docs/runbooks/store-contested.md: move both files away and restart csm-agent")
 	case !n.Onboarded:
 		c = notOnboarded.On(n.Name, "%s, and the agent leaves them alone until the cluster is onboarded", foreign).
-			Fix("run {}", "csm cluster adopt "+cluster)
+			Fix("run {}", "csm cluster adopt "+cluster).Via(health.AdoptCluster)
 	case s.Installed > 0 && !s.Rotating:
 		c = notTakenOver.On(n.Name, "%s and is not renewed", trustsBoth).
-			Fix("take it over with {}", "csm cluster adopt "+cluster)
+			Fix("take it over with {}", "csm cluster adopt "+cluster).Via(health.AdoptCluster)
 	default:
 		return nil
 	}
@@ -159,16 +160,16 @@ func (n Node) moveConditions(s Store) (out []health.Condition) {
 	switch f := s.Failure; {
 	case f.GaveUp:
 		out = append(out, gaveUp.On(n.Name, "store %s failed %d times in a day, so it is not retried: %s", s.ID, f.Attempts, f.Detail).
-			Fix(again, "csm node renew "+n.shortName()))
+			Fix(again, "csm node renew "+n.shortName()).Via(health.RenewNode))
 	case f.Outcome == "refused" && slices.Contains(permanentRefusals, f.Reason) && len(s.MissingNames) == 0:
 		out = append(out, moveRefused.On(n.Name, "its agent refused to change store %s: %s", s.ID, f.Detail).
-			Fix(again, "csm node renew "+n.shortName()))
+			Fix(again, "csm node renew "+n.shortName()).Via(health.RenewNode))
 	}
 
 	if len(s.MissingNames) > 0 {
 		out = append(out, namesRequired.On(n.Name,
 			"the agent would refuse a new certificate for store %s, because the node's names lack %s",
-			s.ID, strings.Join(s.MissingNames, ", ")).Fix("run {}", "csm cluster keep-names "+n.clusterID()))
+			s.ID, strings.Join(s.MissingNames, ", ")).Fix("run {}", "csm cluster keep-names "+n.clusterID()).Via(health.KeepNames))
 	}
 	return out
 }

@@ -11,7 +11,11 @@ type Blocked struct{ Node, Store string }
 
 // Explain returns the cause and the next step.
 func (b Blocked) Explain() (problem, remedy string) {
-	node := resource.Short(b.Node)
-	return fmt.Sprintf("%s has no DNS name, and the signer has --dns-only", node),
-		fmt.Sprintf("run `csm node set-names %s --dns NAME --ip ADDRESS`, with each address that it has now", node)
+	return fmt.Sprintf("%s has no DNS name, and the signer has --dns-only", resource.Short(b.Node)),
+		"run `" + b.Command() + "`, with each address that it has now"
+}
+
+// Command returns the command that gives the node a DNS name.
+func (b Blocked) Command() string {
+	return "csm node set-names " + resource.Short(b.Node) + " --dns NAME --ip ADDRESS"
 }

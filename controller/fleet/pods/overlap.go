@@ -26,7 +26,7 @@ func (p Pods) Conditions(ctx context.Context) (conditions []health.Condition, er
 		if warnings := r.Overlaps(earlier[cluster]); len(warnings) > 0 {
 			conditions = append(conditions,
 				rulesOverlap.On(r.Name, "in cluster %s, %s", resource.Last(cluster), warnings[0]).
-					Fix("compare them with {}", "csm cluster pod-rule list -o wide"))
+					Fix("compare them with {}", "csm cluster pod-rule list -o wide").Via(health.OpenCluster))
 		}
 		earlier[cluster] = append(earlier[cluster], r)
 	}

@@ -30,10 +30,11 @@ func (n Node) lockedOutBackups(required []string) []health.Condition {
 	switch id := n.clusterID(); {
 	case medusa.AgentServes && (lacksTLS || lacksJMXLogin):
 		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s makes no backups until its agent has set it up: %s", n.id(),
-			cmp.Or(medusa.Problem, "that takes a minute")).Fix("if the cluster lacks the role medusa, run {}", "csm cluster secure "+id)}
+			cmp.Or(medusa.Problem, "that takes a minute")).Fix("if the cluster lacks the role medusa, run {}", "csm cluster secure "+id).
+			Via(health.SecureCluster)}
 	case lacksTLS:
 		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s has no TLS settings, so its backups fail%s", n.id(), cause).
-			Fix("run {}"+edit, "csm cluster secure "+id+" --app medusa")}
+			Fix("run {}"+edit, "csm cluster secure "+id+" --app medusa").Via(health.SecureCluster)}
 	case lacksJMXLogin:
 		return []health.Condition{backupsLockedOut.On(n.Name, "Medusa on %s has no login to JMX, so its backups are empty%s", n.id(), cause).
 			Fix("run {}"+edit, "csm bundle renew "+id+"-medusa --jmx")}

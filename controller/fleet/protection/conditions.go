@@ -43,14 +43,15 @@ func (c Cluster) Conditions() (out []health.Condition) {
 
 	if names := c.forgotten(); len(names) > 0 {
 		out = append(out, protectionsForgotten.On(c.Name, "the agents keep protections that are newer than the restored backup: %s",
-			strings.Join(names, ", ")).Fix("store them again with {}", "csm protection keep "+id))
+			strings.Join(names, ", ")).Fix("store them again with {}", "csm protection keep "+id).Via(health.KeepProtections))
 	}
 
 	// The role is shared by all nodes, so it is one problem.
 	accepts := func(n Node) bool { return n.lacks(tlschange.NoDefaultPassword) }
 	if i := slices.IndexFunc(c.Nodes, accepts); i >= 0 && slices.Contains(required, tlschange.NoDefaultPassword) {
 		out = append(out, defaultPasswordBack.On(c.Name, "%s accepts the default password of the role cassandra", c.Nodes[i].id()).
-			Fix("retire the role with {}; with another authenticator, change its password there", "csm cluster secure "+id))
+			Fix("retire the role with {}; with another authenticator, change its password there", "csm cluster secure "+id).
+			Via(health.SecureCluster))
 	}
 	return out
 }
@@ -99,7 +100,8 @@ func (n Node) losses(required []string) []health.Condition {
 	if n.Facts.GetDoors().GetFollowsManifest() {
 		return []health.Condition{n.withPatchRemedy(c)}
 	}
-	return []health.Condition{c.Fix("{} writes the settings again and restarts only such nodes", "csm cluster secure "+n.clusterID())}
+	return []health.Condition{c.Fix("{} writes the settings again and restarts only such nodes", "csm cluster secure "+n.clusterID()).
+		Via(health.SecureCluster)}
 }
 
 // withPatchRemedy is for a pod, whose files CSM cannot repair.
@@ -130,7 +132,7 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 
 	if n.hasUnknownFile() {
 		return []health.Condition{fileUnknown.On(n.Name, "the agent cannot read cassandra.yaml of %s, so its next start may fail or weaken it",
-			n.id()).Fix("correct the file; {} names the cause", "csm node get "+resource.Short(n.Name))}
+			n.id()).Fix("correct the file; {} names the cause", "csm node get "+resource.Short(n.Name)).Via(health.OpenNode)}
 	}
 	if len(changes) == 0 {
 		if t := guard.GetRepairTime(); t != nil && now.Sub(t.AsTime()) < repairNoticeFor {
@@ -164,7 +166,7 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 	case why != "":
 		c = c.Fix("CSM cannot repair it ("+why+"); correct that, or write the settings from {}", export)
 	default:
-		c = c.Fix("{} writes them again, without a restart", "csm protection repair "+n.clusterID())
+		c = c.Fix("{} writes them again, without a restart", "csm protection repair "+n.clusterID()).Via(health.RepairProtections)
 	}
 	return []health.Condition{c}
 }
@@ -197,7 +199,7 @@ func (n Node) untested(required []string, now time.Time) []health.Condition {
 	for _, r := range rules {
 		if why := n.whyUntested(r.Name, now); why != "" && n.proof(r.Name) != nil && slices.Contains(required, r.Name) && !n.lacks(r.Needs) {
 			return []health.Condition{protectionUntested.On(n.Name, "the protection %s is not tested; %s", r.Name, why).
-				Fix("correct that, then run {}", "csm protection prove "+n.clusterID())}
+				Fix("correct that, then run {}", "csm protection prove "+n.clusterID()).Via(health.ProveProtections)}
 		}
 	}
 	return nil

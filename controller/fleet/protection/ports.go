@@ -163,7 +163,7 @@ func (n Node) conditionOn(kind *health.Kind, ports []port) health.Condition {
 	if first.number == 0 {
 		return c.Do(remedy)
 	}
-	return c.Fix(remedy+orAccept+"{}", n.acceptCommand(first))
+	return c.Fix(remedy+orAccept+"{}", n.acceptCommand(first)).Via(health.AcceptPort)
 }
 
 // openJMXPorts returns the numbers of the ports that run operations of JMX without a login.

@@ -58,7 +58,8 @@ func (c Cluster) loginConditions() []health.Condition {
 	if len(c.Required()) == 0 {
 		return []health.Condition{condition.Do("set " + authreads.Key + ": " + authreads.OneReplica + " on both nodes, and restart them")}
 	}
-	return []health.Condition{condition.Fix("{} ends that with one rolling restart", "csm cluster secure "+resource.Last(c.Name)+" --add local-logins")}
+	return []health.Condition{condition.Fix("{} ends that with one rolling restart",
+		"csm cluster secure "+resource.Last(c.Name)+" --add local-logins").Via(health.SecureCluster)}
 }
 
 // isToldLocalLogins reports whether TargetFor has bound the node, and its agent has answered.

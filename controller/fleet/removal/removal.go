@@ -59,7 +59,7 @@ func (r Proposal) message() string {
 func (r Proposal) Condition() health.Condition {
 	return nodehealth.RemovalProposed.On(r.node, "%s", r.message()).From(r.since).
 		Fix("if the node has left permanently, run {}, then with --plan",
-			"csm node remove "+resource.Short(r.node)+" --reason decommissioned --dry-run")
+			"csm node remove "+resource.Short(r.node)+" --reason decommissioned --dry-run").Via(health.RemoveNode)
 }
 
 // List returns the proposals for a node, or for the nodes of a cluster.

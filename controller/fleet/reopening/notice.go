@@ -64,7 +64,7 @@ func (s span) notice(cluster string) health.Condition {
 	e := s.worstExposure()
 	return notice.On(cluster, "between %s and %s, %s ran without required protections (%s): %s", formatTime(s.first), formatTime(s.last),
 		names, strings.Join(s.exposed, ", "), e.Risk).From(s.first).
-		Fix(e.Advice+"; then run {}", "csm protection dismiss "+resource.Last(cluster)+" --reason ...")
+		Fix(e.Advice+"; then run {}", "csm protection dismiss "+resource.Last(cluster)+" --reason ...").Via(health.DismissReopenings)
 }
 
 // worstExposure includes the lesser ones.

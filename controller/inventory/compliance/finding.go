@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -27,11 +28,13 @@ const (
 type RiskFinding struct {
 	Name string `json:"name" example:"tenants/default/findings/5f0c9a7e41d2b386"`
 	Violation
-	State      string            `json:"state" enum:"open,accepted"`
-	Assigned   bool              `json:"assigned,omitempty" doc:"a person has set the owner"`
-	Exception  *FindingException `json:"exception,omitempty" doc:"the exception, also after it has expired"`
-	CreateTime time.Time         `json:"createTime"`
-	Revision   uint64            `json:"revision"`
+	// Command is not stored. The routes derive it from the rule.
+	Command    *health.RemedyCommand `json:"command,omitempty" doc:"the command of the advice; only for a built-in rule"`
+	State      string                `json:"state" enum:"open,accepted"`
+	Assigned   bool                  `json:"assigned,omitempty" doc:"a person has set the owner"`
+	Exception  *FindingException     `json:"exception,omitempty" doc:"the exception, also after it has expired"`
+	CreateTime time.Time             `json:"createTime"`
+	Revision   uint64                `json:"revision"`
 }
 
 // Violation is the part of a finding that an assessment computes.

@@ -49,7 +49,11 @@ func (c *Catalog) Conditions(ctx context.Context) (out []health.Condition, _ err
 	for _, i := range items {
 		k, _ := KindNamed(i.Kind)
 		if severity := severityOf(i, k.Alert, now); severity != "" {
-			out = append(out, expiresSoon.On(i.Resource, "%s", describe(i, now)).As(severity).Do(i.Remedy))
+			condition := expiresSoon.On(i.Resource, "%s", describe(i, now)).As(severity).Do(i.Remedy)
+			if k.command != "" {
+				condition.Command = k.action.Command(i.Resource, remedyFor(k.command, i.Resource))
+			}
+			out = append(out, condition)
 			c.rememberOwners(i)
 		}
 	}

@@ -23,9 +23,11 @@ import (
 // connectionKinds are the certificates that CSM was given for its own connections.
 var connectionKinds = []Kind{
 	{Name: "connection", Permission: "controller:list", Alert: health.Warning, read: (*Catalog).configuredFiles},
-	{Name: "channel", Permission: "channel:list", Alert: health.Warning, read: (*Catalog).channels},
+	{Name: "channel", Permission: "channel:list", Alert: health.Warning, read: (*Catalog).channels,
+		command: "csm notify update {id} ...", action: health.OpenChannels},
 	{Name: "trust-rule-ca", Permission: "trustRule:list", Alert: health.Warning, read: (*Catalog).trustRuleCAs},
-	{Name: "pod-rule-ca", Permission: "podRule:list", Alert: health.Warning, read: (*Catalog).podRuleCAs},
+	{Name: "pod-rule-ca", Permission: "podRule:list", Alert: health.Warning, read: (*Catalog).podRuleCAs,
+		command: "csm cluster pod-rule set {id} ...", action: health.OpenCluster},
 }
 
 // maxOwnCertificates is the size above which a file counts as a public bundle, of which CSM needs only an unknown part.

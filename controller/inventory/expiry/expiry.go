@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -63,6 +64,9 @@ type Kind struct {
 	// Alert is the severity of the condition before an item expires. It is empty if another package warns, or none needs to.
 	Alert string
 
+	// command is the next one for that condition, with the placeholders of Remedy. It may be empty.
+	command string
+	action  health.Action
 	// read replaces selectItems.
 	read func(*Catalog, context.Context, Kind) ([]ExpiringItem, error)
 }

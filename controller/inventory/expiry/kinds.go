@@ -128,11 +128,13 @@ var credentialKinds = []Kind{
 var exceptionKinds = []Kind{
 	{Name: "exception", Permission: "finding:list", Columns: "compliance_findings.accepted_until_ms", RenewedBy: ByPerson,
 		Alert: health.Warning, Remedy: "fix the finding, or run `csm compliance finding accept {id} -T {tenant} --ttl DURATION --reason TEXT`",
+		command: "csm compliance finding accept {id} -T {tenant} --ttl DURATION --reason TEXT", action: health.OpenFindings,
 		// The time of acceptance is not stored. Four weeks give one week's notice.
 		Query: `SELECT name, 'exception to the rule ' || rule, max(create_ms, accepted_until_ms - 28 * 86400000), accepted_until_ms, 0,
 		owner || char(10) || accepted_by FROM at, compliance_findings WHERE accepted_until_ms > now`},
 	{Name: "attestation", Permission: "assessment:get", Columns: "compliance_attestations.until_ms", RenewedBy: ByPerson,
 		Alert: health.Warning, Remedy: "check the control again, and repeat `csm compliance attest` in the tenant {tenant}",
+		command: "csm compliance attest ...", action: health.OpenFindings,
 		Query: `SELECT format('tenants/%s/attestations/%s-%s', tenant, profile, lower(hex(control))),
 		format('attestation of %s %s', profile, control), attest_ms, until_ms, 0, actor
 		FROM at, compliance_attestations WHERE until_ms > now`},

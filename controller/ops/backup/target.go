@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -81,12 +82,21 @@ func (b *Backups) RequireTarget(ctx context.Context) (Target, error) {
 		Do("%s", b.SetupRemedy(t))
 }
 
+// SetupCommand returns the command that enables a target, or nil if controller.yaml offers none.
+func (b *Backups) SetupCommand() *health.RemedyCommand {
+	if len(b.Choices) == 0 {
+		return nil
+	}
+	return health.SetUpBackups.Command("system", "csm backup settings --to "+b.Choices[0].To)
+}
+
 // SetupRemedy says how to enable a target.
 func (b *Backups) SetupRemedy(t Target) string {
-	if len(b.Choices) == 0 {
+	command := b.SetupCommand()
+	if command == nil {
 		return "set `backup: {to: \"file:///…\", every: 6h, keep: 30}` in controller.yaml on each controller and restart it"
 	}
-	remedy := "run `csm backup settings --to " + b.Choices[0].To + "`"
+	remedy := "run `" + command.Line + "`"
 	if t.To != "" {
 		return "add " + t.To + " to backup.destinations of " + b.Controller + " and restart it, or " + remedy
 	}

@@ -216,7 +216,7 @@ func (n *Notifier) Conditions(ctx context.Context) (out []health.Condition, err 
 			continue
 		}
 		out = append(out, channelFailing.On(c.Name, "the channel %s cannot deliver, and its events wait: %s", c.Name, c.Problem).
-			From(c.FailingSince).Run(c.command("test")))
+			From(c.FailingSince).Run(c.command("test")).Via(health.OpenChannels))
 	}
 	return out, err
 }

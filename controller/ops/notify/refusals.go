@@ -92,7 +92,7 @@ func (n *Notifier) refusalConditions(ctx context.Context, all []Channel) (out []
 				remedy, command = "correct the destination and run {}, or give them up with `"+command+"`", c.command("replay")
 			}
 			out = append(out, channelMessageRefused.On(c.Name, "the channel %s has set aside refused messages (%d): %s",
-				c.ShortName(), r.Messages, r.Oldest.Problem).From(r.Oldest.Since).Fix(remedy, command))
+				c.ShortName(), r.Messages, r.Oldest.Problem).From(r.Oldest.Since).Fix(remedy, command).Via(health.OpenChannels))
 		}
 		if len(r.Recipients) > 0 {
 			var names []string
@@ -102,7 +102,7 @@ func (n *Notifier) refusalConditions(ctx context.Context, all []Channel) (out []
 			out = append(out, channelRecipientRefused.On(c.Name, "the channel %s cannot mail %s: %s",
 				c.ShortName(), strings.Join(names, ", "), r.Recipients[0].Problem).From(r.Recipients[0].Since).
 				Fix("set the recipients with {}, or repair the mailbox and run `"+c.command("test")+"`",
-					c.command("update")+" --to ADDRESSES"))
+					c.command("update")+" --to ADDRESSES").Via(health.OpenChannels))
 		}
 	}
 	return out, nil

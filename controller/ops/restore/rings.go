@@ -234,7 +234,8 @@ func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]he
 			}
 			if !t.Released && len(forgotten) > 0 {
 				found = append(found, cqlCAForgotten.On(cluster, "CQL ports that are not renewed: %d; the cluster named their CA "+
-					"only after the restored backup", len(forgotten)).From(status.Time).Do(ahead.ForgottenCARemedy(cluster)))
+					"only after the restored backup", len(forgotten)).From(status.Time).
+					Fix(ahead.ForgottenCARemedy(cluster), ahead.ForgottenCACommand(cluster)).Via(health.OpenCluster))
 			}
 		}
 		return found, err
@@ -244,7 +245,7 @@ func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]he
 // HeldCondition returns the condition of the system or a cluster that waits after a restore.
 func HeldCondition(name string, status restored.Status, message string) health.Condition {
 	c := restoreHeld.On("system", "%s", message).From(status.Time).
-		Fix("read `csm backup review`, then run {} and confirm its plan", "csm backup resume --dry-run")
+		Fix("read `csm backup review`, then run {} and confirm its plan", "csm backup resume --dry-run").Via(health.OpenBackups)
 	c.Resource = name // the remedy acts on the whole system
 	return c
 }

@@ -247,8 +247,13 @@ func (a *Authority) errNoIssuer(now time.Time) error {
 
 // ReplacementRemedy says how to replace an authority whose root ends.
 func ReplacementRemedy(name string) string {
-	return fmt.Sprintf("run `csm ca create NEW -T %[1]s --region REGION`; `csm ca get %[2]s -T %[1]s` then shows how to move each use",
-		resource.Segment(name, "tenants"), resource.Last(name))
+	return fmt.Sprintf("run `%s`; `csm ca get %s -T %s` then shows how to move each use",
+		ReplacementCommand(name), resource.Last(name), resource.Segment(name, "tenants"))
+}
+
+// ReplacementCommand returns the first command of ReplacementRemedy.
+func ReplacementCommand(name string) string {
+	return "csm ca create NEW -T " + resource.Segment(name, "tenants") + " --region REGION"
 }
 
 // PinnedReplacementRemedy is ReplacementRemedy for an authority without keys.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -88,6 +89,7 @@ func StoppedBy(ctx context.Context, q state.Querier, name string, why ledger.Rea
 type RevokedCA struct {
 	Issuer *Issuer
 	Remedy string
+	Action health.Action
 	// InUse names an issuer at or below it that has valid certificates. It is set once the CA is retired.
 	InUse string
 }
@@ -110,12 +112,13 @@ func (s *Authorities) RevokedCAs(ctx context.Context) ([]RevokedCA, error) {
 					continue
 				}
 				if !i.retired {
-					out = append(out, RevokedCA{Issuer: &i, Remedy: a.replacement(&i)})
+					line, action := a.replacement(&i)
+					out = append(out, RevokedCA{Issuer: &i, Remedy: line, Action: action})
 				} else if used, err := a.inUseBelow(ctx, q, i.Name, now); err != nil {
 					return nil, err
 				} else if used != "" {
 					out = append(out, RevokedCA{&i, fmt.Sprintf("csm certificate revoke --issuer %s -T %s --why superseded --dry-run"+
-						"   # first renew the nodes and applications that use them", ShortName(used), a.Tenant), used})
+						"   # first renew the nodes and applications that use them", ShortName(used), a.Tenant), health.OpenCertificates, used})
 				}
 			}
 		}
@@ -166,33 +169,36 @@ func ShortName(issuer string) string {
 }
 
 // replacement returns the commands that replace a revoked CA.
-func (a *Authority) replacement(i *Issuer) string {
+func (a *Authority) replacement(i *Issuer) (line string, _ health.Action) {
 	target := fmt.Sprintf("%s -T %s", ShortName(i.Name), a.Tenant)
 	switch {
 	case a.HasNoKey() && i.Kind == Root:
 		return fmt.Sprintf("csm ca set-signer NEW -T %s --root FILE --signer SIGNER   # then for each cluster: "+
-			"csm cluster set-cql-ca CLUSTER --ca NEW --reason WHY; last: csm ca retire %s --reason revoked --dry-run", a.Tenant, target)
+				"csm cluster set-cql-ca CLUSTER --ca NEW --reason WHY; last: csm ca retire %s --reason revoked --dry-run", a.Tenant, target),
+			health.Action{}
 	case a.HasNoKey():
 		return fmt.Sprintf("csm ca orders %s -T %s   # have another intermediate sign the new orders; "+
-			"last: csm ca retire %s --reason revoked --dry-run", resource.Last(a.Name), a.Tenant, target)
+			"last: csm ca retire %s --reason revoked --dry-run", resource.Last(a.Name), a.Tenant, target), health.OpenOrders
 	case i.Kind == Root:
 		return fmt.Sprintf("csm ca create NEW -T %s --region REGION   # then for each cluster: csm rotation plan --to NEW; "+
-			"last: csm ca retire %s --reason revoked --dry-run", a.Tenant, target)
+			"last: csm ca retire %s --reason revoked --dry-run", a.Tenant, target), health.CreateAuthority
 	case i.Kind == Peer:
 		return fmt.Sprintf("csm rotation plan --internode --emergency -c CLUSTER -T %s   # `csm ca get %s` names the cluster",
-			a.Tenant, resource.Last(a.Name))
+			a.Tenant, resource.Last(a.Name)), health.Action{}
 	case a.UnderOwnRoot(i) && !i.retired:
 		return "csm ca rekey " + target + " --reason revoked --dry-run" +
-			"   # if its key was stolen, follow docs/runbooks/ca-compromised.md"
+			"   # if its key was stolen, follow docs/runbooks/ca-compromised.md", health.Action{}
 	}
 	return fmt.Sprintf("csm ca create-issuer %s -T %s --region %s   # below another CA, with --parent or by csm ca csr; "+
-		"then: csm ca retire %s --reason revoked --dry-run", resource.Last(a.Name), a.Tenant, cmp.Or(i.Region, "REGION"), target)
+			"then: csm ca retire %s --reason revoked --dry-run", resource.Last(a.Name), a.Tenant, cmp.Or(i.Region, "REGION"), target),
+		health.CreateIssuer
 }
 
 // errRevoked explains why an issuer in the state Revoked does not sign.
 func (a *Authority) errRevoked(i *Issuer) error {
+	line, _ := a.replacement(a.findIssuer(i.RevokedCA))
 	return fault.New(fault.Refused, "revoked-ca", "the CA %s is revoked, so it and the CAs below it sign no certificates",
-		ShortName(i.RevokedCA)).Do("%s", a.replacement(a.findIssuer(i.RevokedCA)))
+		ShortName(i.RevokedCA)).Do("%s", line)
 }
 
 // explainNoSigner returns errRevoked if a revocation has stopped an issuer of this kind, and otherwise the fallback.

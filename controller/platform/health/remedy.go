@@ -9,11 +9,13 @@ import (
 
 // RemedyCommand is the next command for a problem, with its target. Its fields have the order of api.RemedyCommand.
 type RemedyCommand struct {
-	Cluster string `json:"cluster,omitempty" example:"prod-eu"`
-	Line    string `json:"line" example:"csm node renew prod-eu/n7 -T default" doc:"works in any context; replace ... and words in capitals"`
-	Node    string `json:"node,omitempty" example:"n7"`
-	OnHost  bool   `json:"onHost,omitempty" doc:"it must run on the host of the node or controller"`
-	Tenant  string `json:"tenant,omitempty" example:"default"`
+	Cluster   string `json:"cluster,omitempty" example:"prod-eu"`
+	Line      string `json:"line" example:"csm node renew prod-eu/n7 -T default" doc:"works in any context; replace ... and words in capitals"`
+	Node      string `json:"node,omitempty" example:"n7"`
+	OnHost    bool   `json:"onHost,omitempty" doc:"it must run on the host of the node or controller"`
+	Operation string `json:"operation,omitempty" example:"renewNode" doc:"ID of the operation that carries the remedy out, or that shows its state"`
+	Resource  string `json:"resource,omitempty" example:"tenants/default/clusters/prod-eu/nodes/n7" doc:"full name of what the operation acts on; the ID - stands for all"`
+	Tenant    string `json:"tenant,omitempty" example:"default"`
 }
 
 // NewCommand returns a command about the resource with that full name. It adds the tenant and the cluster to a command of csm
@@ -29,6 +31,18 @@ func NewCommand(name, line string) *RemedyCommand {
 		c.Line = command + c.missingFlags(words) + line[len(command):]
 	}
 	return c
+}
+
+// Command is like NewCommand, and also names the action's operation and resource.
+func (a Action) Command(name, line string) *RemedyCommand {
+	c := NewCommand(name, line)
+	c.Operation, c.Resource = a.resolve(name)
+	return c
+}
+
+// Is reports whether the command has an operation of the action. A nil command has none.
+func (c *RemedyCommand) Is(a Action) bool {
+	return c != nil && slices.ContainsFunc(a.routes, func(r Route) bool { return r.Operation == c.Operation })
 }
 
 func (c *RemedyCommand) missingFlags(words []string) (flags string) {
@@ -65,10 +79,22 @@ func (c Condition) Run(line string) Condition {
 	return c
 }
 
-// Fix sets a remedy that is a command within a sentence. {} marks its place.
+// Fix sets a remedy that is a command within a sentence. {} marks its place, unless the sentence already quotes it.
 func (c Condition) Fix(sentence, line string) Condition {
 	c.Command = NewCommand(c.Resource, line)
 	c.Remedy = strings.Replace(Qualify(c.Resource, sentence), "{}", "`"+c.Command.Line+"`", 1)
+	return c
+}
+
+// Via names the operation and the resource of the command that Run or Fix has set.
+func (c Condition) Via(a Action) Condition {
+	if c.Command == nil {
+		return c
+	}
+
+	command := *c.Command // other conditions may share it
+	command.Operation, command.Resource = a.resolve(c.Resource)
+	c.Command = &command
 	return c
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/appcerts"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -22,17 +23,22 @@ import (
 type use = uses.AuthorityUse
 
 // references are the resources that name an authority. Each query takes its full name, and returns those of the resources.
-var references = []struct{ kind, permission, remedy, query string }{
-	{"cluster", "cluster:get", "csm rotation plan -c ID --to NEW", `SELECT name FROM clusters c WHERE authority = ?1
+var references = []struct {
+	kind, permission, remedy string
+	action                   health.Action
+	query                    string
+}{
+	{"cluster", "cluster:get", "csm rotation plan -c ID --to NEW", health.StartRotation, `SELECT name FROM clusters c WHERE authority = ?1
 		AND NOT EXISTS (SELECT 1 FROM cluster_lives WHERE cluster = c.name AND released_ms > 0)
 		AND NOT EXISTS (SELECT 1 FROM rotations WHERE cluster = c.name AND ended_ms = 0)`},
-	{"cluster", "cluster:get", "csm rotation explain -c ID",
+	{"cluster", "cluster:get", "csm rotation explain -c ID", health.OpenCluster,
 		`SELECT cluster FROM rotations WHERE ended_ms = 0 AND ?1 IN (authority_before, authority_after)`},
-	{"cluster", "cluster:get", "csm cluster set-cql-ca ID --ca NEW --reason WHY", `SELECT cluster FROM cluster_signers WHERE ?1 IN (authority, announced)`},
-	{"acme-directory", "acmeDirectory:get", "csm acme update ID --ca NEW",
+	{"cluster", "cluster:get", "csm cluster set-cql-ca ID --ca NEW --reason WHY", health.OpenCluster,
+		`SELECT cluster FROM cluster_signers WHERE ?1 IN (authority, announced)`},
+	{"acme-directory", "acmeDirectory:get", "csm acme update ID --ca NEW", health.Action{},
 		`SELECT name FROM acme_directories WHERE CAST(spec AS TEXT) ->> 'authority' = ?1`},
-	{"application", "application:get", "csm app update ID --ca NEW", `SELECT name FROM applications WHERE authority = ?1`},
-	{"database", "database:get", "csm db connect -c ID --ca NEW", `SELECT cluster FROM databases WHERE authority = ?1`},
+	{"application", "application:get", "csm app update ID --ca NEW", health.Action{}, `SELECT name FROM applications WHERE authority = ?1`},
+	{"database", "database:get", "csm db connect -c ID --ca NEW", health.ConnectDatabase, `SELECT cluster FROM databases WHERE authority = ?1`},
 }
 
 // Finder finds the uses of authorities. It is safe for concurrent use.
@@ -96,6 +102,7 @@ func (f *Finder) resources(ctx context.Context, authority string) (out []use, er
 			if cluster := resource.Segment(resource.Parent(u.Name), "clusters"); cluster != "" {
 				u.Remedy += " -c " + cluster
 			}
+			u.Command = r.action.Command(u.Name, u.Remedy)
 			return u, err
 		}, r.query+` ORDER BY 1`, authority)
 		if err != nil {

@@ -103,7 +103,8 @@ func (r ring) judgeKeys(tests keyTests) (_ health.Condition, found bool) {
 	for _, peer := range r.peerSigners() {
 		if !works(peer) {
 			return cannotRenew.On(r.name, "the internode ports of %s cannot be renewed: the key of their peer CA does not sign: %s", id, cause(peer)).
-				Fix("bring the HSM or Vault back; if the key is lost, replace the CA without a restart: {}", "csm rotation plan --internode -c "+id), true
+				Fix("bring the HSM or Vault back; if the key is lost, replace the CA without a restart: {}", "csm rotation plan --internode -c "+id).
+				Via(health.StartRotation), true
 		}
 	}
 	return health.Condition{}, false

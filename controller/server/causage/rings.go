@@ -82,8 +82,9 @@ func (f *Finder) internodePorts(ctx context.Context, name string) ([]use, error)
 			for _, peer := range r.peers {
 				if peer.Authority == name {
 					out = append(out, use{Kind: uses.Internode, Name: r.name, Permission: "cluster:get", Issuer: peer.Name,
-						Detail: fmt.Sprintf("ports of %s, by the peer CA %s", id, resource.Last(peer.Name)),
-						Remedy: "they move with their cluster; to replace only the peer CA: " + peers.ReplaceCommand(r.name)})
+						Detail:  fmt.Sprintf("ports of %s, by the peer CA %s", id, resource.Last(peer.Name)),
+						Remedy:  "they move with their cluster; to replace only the peer CA: " + peers.ReplaceCommand(r.name),
+						Command: health.StartRotation.Command(r.name, peers.ReplaceCommand(r.name))})
 				}
 			}
 		}
@@ -120,7 +121,8 @@ func (r ring) judge(now time.Time) (_ health.Condition, found bool) {
 	for _, s := range r.slots {
 		if len(s.Lost) > 0 {
 			return cannotRenew.On(r.name, stopped+"they trust the peer CA %.8x, which the controllers do not have", id, s.Lost[0].Anchors[0]).
-				Fix("restore a newer backup, or replace that CA without a restart: {}", "csm rotation plan --internode -c "+id), true
+				Fix("restore a newer backup, or replace that CA without a restart: {}", "csm rotation plan --internode -c "+id).
+				Via(health.StartRotation), true
 		}
 		if s.Root.Name != root.Name || s.Signer == nil {
 			continue
@@ -129,7 +131,7 @@ func (r ring) judge(now time.Time) (_ health.Condition, found bool) {
 		i := slices.IndexFunc(r.ca.Issuers, func(i authority.Issuer) bool { return i.Name == s.Signer.Name })
 		if peer := r.ca.Issuers[i]; peer.State != authority.Active {
 			return cannotRenew.On(r.name, stopped+"their peer CA %s is %s", id, resource.Last(peer.Name), peer.State).
-				Fix("replace it without a restart: {}", "csm rotation plan --internode -c "+id), true
+				Fix("replace it without a restart: {}", "csm rotation plan --internode -c "+id).Via(health.StartRotation), true
 		}
 	}
 	return health.Condition{}, false

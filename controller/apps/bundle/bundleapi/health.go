@@ -57,17 +57,18 @@ func conditionsOf(b Bundle, now time.Time) (out []health.Condition) {
 	id := resource.Last(b.Name)
 	renew := "its owner " + b.Owner + " runs {} and gives the application the new file; " +
 		"if `csm app refresh` keeps it, see that log"
-	command := "csm bundle renew " + id
+	command, action := "csm bundle renew "+id, health.OpenBundle
 	if b.isOfNode {
 		renew, command = "its agent renews it; see that log, and {}", "csm node get "+resource.Last(b.Owner)+" -c "+resource.Last(b.Cluster)
+		action = health.OpenCluster.On(b.Cluster)
 	}
 
 	if b.newCA {
 		out = append(out, bundleOldCA.On(b.Name, "the bundle %s was made before the cluster %s got its present CA",
-			id, resource.Last(b.Cluster)).Fix(renew, command))
+			id, resource.Last(b.Cluster)).Fix(renew, command).Via(action))
 	}
 	if c, due := expiryOf(b, now); due {
-		out = append(out, c.Fix(renew, command))
+		out = append(out, c.Fix(renew, command).Via(action))
 	}
 	if c, found := oldVersionInUse(b, now); found {
 		out = append(out, c)
@@ -96,7 +97,8 @@ func leakConditions(open []Bundle) (out []health.Condition) {
 				at[b.Cluster] = len(out)
 				out = append(out, bundleLeaked.On(b.Cluster, "the leaked version %d of the bundle %s works for anyone who has it, until %s",
 					v.Number, id, v.ExpireTime.UTC().Format(time.RFC3339)).
-					Fix("restart the application with the new file, then run {}", fmt.Sprintf("csm bundle revoke %s --version %d", id, v.Number)))
+					Fix("restart the application with the new file, then run {}", fmt.Sprintf("csm bundle revoke %s --version %d", id, v.Number)).
+					Via(health.OpenBundle.On(b.Name)))
 			}
 			out[at[b.Cluster]].Affected++
 		}

@@ -44,7 +44,7 @@ func oldVersionInUse(b Bundle, now time.Time) (c health.Condition, found bool) {
 		c = bundleOldVersionInUse.On(b.Name, "version %d of the bundle %s is still in use, and ends with its sessions at %s",
 			v.Number, id, v.ExpireTime.UTC().Format(time.RFC3339)).
 			Fix(fmt.Sprintf("its owner %s restarts the application with version %d; {} shows the last use", b.Owner, b.Version),
-				"csm bundle get "+id)
+				"csm bundle get "+id).Via(health.OpenBundle)
 		return c.From(since).WorstIf(v.ExpireTime.Sub(now) < overlap/3), true
 	}
 	return c, false
@@ -73,7 +73,7 @@ func loginConditions(b Bundle, ring database.Status) []health.Condition {
 			ring.Login == database.LoginCertificate && v.login == database.LoginNone {
 			return []health.Condition{
 				bundleCannotLogIn.On(b.Name, "%s was made before the ring asked for a %s, and cannot log in", which, ring.Login).
-					Fix("run {}, give the application the new file, and revoke this version", "csm bundle renew "+id)}
+					Fix("run {}, give the application the new file, and revoke this version", "csm bundle renew "+id).Via(health.OpenBundle)}
 		}
 		if i := slices.IndexFunc(ring.Mismatches, func(m database.Mismatch) bool { return m.Role == v.Role }); i >= 0 {
 			m := ring.Mismatches[i]

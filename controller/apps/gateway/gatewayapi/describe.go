@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -21,16 +22,17 @@ const (
 
 // Gateway is the address under which Secure Connect Bundles reach a ring.
 type Gateway struct {
-	Name         string        `json:"name" example:"tenants/default/clusters/prod-eu/gateways/main"`
-	Host         string        `json:"host" example:"cql.example.com"`
-	MetadataPort int           `json:"metadataPort" example:"29080"`
-	CQLPort      int           `json:"cqlPort" example:"29042"`
-	Datacenter   string        `json:"datacenter" example:"dc1" doc:"the data centre that drivers treat as local"`
-	State        string        `json:"state" enum:"ready,needsRollout,noNodes" doc:"of the ring; it does not say whether a process runs"`
-	Problem      string        `json:"problem,omitempty" doc:"why the state is not ready"`
-	Remedy       string        `json:"remedy,omitempty"`
-	Nodes        []GatewayNode `json:"nodes"`
-	CreateTime   time.Time     `json:"createTime"`
+	Name         string                `json:"name" example:"tenants/default/clusters/prod-eu/gateways/main"`
+	Host         string                `json:"host" example:"cql.example.com"`
+	MetadataPort int                   `json:"metadataPort" example:"29080"`
+	CQLPort      int                   `json:"cqlPort" example:"29042"`
+	Datacenter   string                `json:"datacenter" example:"dc1" doc:"the data centre that drivers treat as local"`
+	State        string                `json:"state" enum:"ready,needsRollout,noNodes" doc:"of the ring; it does not say whether a process runs"`
+	Problem      string                `json:"problem,omitempty" doc:"why the state is not ready"`
+	Remedy       string                `json:"remedy,omitempty"`
+	Command      *health.RemedyCommand `json:"command,omitempty" doc:"the command of the remedy, if it has one"`
+	Nodes        []GatewayNode         `json:"nodes"`
+	CreateTime   time.Time             `json:"createTime"`
 }
 
 // GatewayNode is a node as a gateway sees it.
@@ -65,7 +67,7 @@ func (s *service) describe(ctx context.Context, g gateway.Gateway) (Gateway, err
 		v.Nodes = append(v.Nodes, GatewayNode{Node: n.Name, HostID: n.HostID, Address: n.Address(), Datacenter: n.Datacenter,
 			Running: n.Running, HasName: hasName, Excluded: n.Excluded})
 	}
-	v.State, v.Problem, v.Remedy = judge(v)
+	v.State, v.Problem, v.Remedy, v.Command = judge(v)
 	return v, nil
 }
 
@@ -81,7 +83,7 @@ func Problem(env feature.Env, l ledger.Ledger) func(context.Context, gateway.Gat
 	}
 }
 
-func judge(g Gateway) (state, problem, remedy string) {
+func judge(g Gateway) (state, problem, remedy string, command *health.RemedyCommand) {
 	var routed, local, running, unnamed int
 	for _, n := range g.Nodes {
 		if n.Excluded != "" {
@@ -100,14 +102,16 @@ func judge(g Gateway) (state, problem, remedy string) {
 	}
 	switch {
 	case local == 0:
+		line := "csm gateway get " + gateway.ShortName(g.Name)
 		return stateNoNodes, "no node of the local data centre has a route",
-			fmt.Sprintf("enrol the nodes; `csm gateway get %s` says why an enrolled one has no route", gateway.ShortName(g.Name))
+			"enrol the nodes; `" + line + "` says why an enrolled one has no route", health.OpenCluster.Command(g.Name, line)
 	case unnamed > 0:
+		line := "csm rollout plan -c " + resource.Segment(g.Name, "clusters")
 		return stateNeedsRollout,
 			fmt.Sprintf("the certificates of %d of %d nodes lack the name %s, so drivers refuse these nodes", unnamed, routed, g.Host),
-			fmt.Sprintf("renew them: `csm rollout plan -c %s`", resource.Segment(g.Name, "clusters"))
+			"renew them: `" + line + "`", health.StartRollout.Command(g.Name, line)
 	case running == 0:
-		return stateNoNodes, proxy.ErrNoNodeRuns.Error(), "start Cassandra"
+		return stateNoNodes, proxy.ErrNoNodeRuns.Error(), "start Cassandra", nil
 	}
-	return stateReady, "", ""
+	return stateReady, "", "", nil
 }

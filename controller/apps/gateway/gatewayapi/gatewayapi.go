@@ -107,7 +107,7 @@ func (s *service) hostedConditions(ctx context.Context) (found []health.Conditio
 	for _, p := range s.proxies {
 		if err := p.Ready(); err != nil && !s.awaitsTakeOver(ctx, p.Name) {
 			found = append(found, notReady(p.Name, "controller "+s.Controller+" cannot serve the gateway", err.Error()).
-				Fix("see {} and the controller's log", "csm gateway get "+p.Name))
+				Fix("see {} and the controller's log", "csm gateway get "+p.Name).Via(health.OpenCluster))
 		}
 	}
 	return found, nil
@@ -134,7 +134,9 @@ func (s *service) diagnose(ctx context.Context) (found []health.Condition, err e
 			return found, err
 		}
 		if v.State != stateReady && !s.awaitsTakeOver(ctx, g.Name) {
-			found = append(found, notReady(g.Name, "the gateway is not ready", v.Problem).Do(v.Remedy))
+			c := notReady(g.Name, "the gateway is not ready", v.Problem).Do(v.Remedy)
+			c.Command = v.Command
+			found = append(found, c)
 		}
 	}
 	return found, nil

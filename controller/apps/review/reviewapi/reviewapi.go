@@ -63,7 +63,7 @@ func (s api) conditions(ctx context.Context) (out []health.Condition, err error)
 	for _, r := range open {
 		if s.reviews.Database.Clock.Now().After(r.DueTime) {
 			out = append(out, reviewOverdue.On(r.Name, "the access review is overdue; undecided logins: %d", r.Undecided).
-				From(r.DueTime).Fix("decide them, then run {}", "csm db review close "+resource.Last(r.Name)))
+				From(r.DueTime).Fix("decide them, then run {}", "csm db review close "+resource.Last(r.Name)).Via(health.OpenDatabase))
 		}
 	}
 	return out, err

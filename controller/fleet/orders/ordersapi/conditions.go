@@ -100,17 +100,18 @@ func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
 	} else if len(x.Unable) > 0 {
 		out = append(out, cannotServe.On(cluster, "%s cannot sign for %d of %d nodes, such as %s: the CQL port has no keystore of its own",
 			resource.Last(x.Authority), len(x.Unable), len(x.Nodes), resource.Last(x.Unable[0])).
-			Fix("run {}", "csm cluster secure "+id))
+			Fix("run {}", "csm cluster secure "+id).Via(health.SecureCluster))
 	}
 	if len(x.Blocked) > 0 {
 		problem, remedy := x.Blocked[0].Explain()
 		out = append(out, cannotOrder.On(cluster, "%d of %d nodes cannot order from %s: %s", len(x.Blocked), len(x.Nodes),
-			resource.Last(x.Authority), problem).Do(remedy))
+			resource.Last(x.Authority), problem).Fix(remedy, x.Blocked[0].Command()).Via(health.SetNodeNames.On(x.Blocked[0].Node)))
 	}
 	if len(x.Nameless) > 0 {
-		problem, remedy := orders.Blocked{Node: x.Nameless[0]}.Explain()
+		first := orders.Blocked{Node: x.Nameless[0]}
+		problem, remedy := first.Explain()
 		out = append(out, onlyGateway.On(cluster, "%d of %d nodes order only a gateway's name, so other clients that check names refuse them: %s",
-			len(x.Nameless), len(x.Nodes), problem).Do(remedy))
+			len(x.Nameless), len(x.Nodes), problem).Fix(remedy, first.Command()).Via(health.SetNodeNames.On(first.Node)))
 	}
 	if len(x.Trusting) > 0 {
 		out = append(out, rootTrusted.On(cluster, "%d of %d nodes, such as %s, accept any client certificate under the root of the CQL ports' CA",
@@ -139,7 +140,7 @@ func judgeShortChains(cluster string, all []orders.ShortChain, now time.Time) []
 	c := endingChain.On(cluster, "a CA of %s expires at %s, and with it the chain of %s (nodes with such a chain: %d)", ca,
 		first.End.UTC().Format(time.RFC3339), resource.Last(first.Node), len(ending)).WorstIf(first.End.Sub(now) <= health.LeafError)
 	return []health.Condition{c.Fix("if it is an intermediate, have it renewed, and run {}; otherwise have the nodes' next orders signed by another CA",
-		"csm ca answer "+ca+" issuing.pem")}
+		"csm ca answer "+ca+" issuing.pem").Via(health.OpenOrders.On(first.Authority))}
 }
 
 // judgeCross reports a cross-certificate that ends soon. It does not shorten the chain, so no renewal follows from it.
@@ -154,7 +155,7 @@ func judgeCross(cluster string, all []orders.ShortChain, now time.Time) []health
 		first.End.UTC().Format(time.RFC3339), resource.Last(first.Authority), resource.Last(first.Node), len(ending)).
 		WorstIf(first.End.Sub(now) <= health.LeafError)
 	return []health.Condition{c.Fix("run {} for each such node; enclose a new cross-certificate in the answers, or none if all clients "+
-		"trust the pinned root", "csm node renew "+resource.Short(first.Node))}
+		"trust the pinned root", "csm node renew "+resource.Short(first.Node)).Via(health.RenewNode.On(first.Node))}
 }
 
 // endingSoon returns the chains that end within the time of a warning, the first to end first.
@@ -171,12 +172,14 @@ func judgeRevokedChain(cluster string, x orders.Standing) health.Condition {
 
 	switch {
 	case x.Authority != ca:
-		return c.Fix("the cluster has named another CA; {} shows what the node waits for", "csm why "+resource.Short(x.UnderRevoked[0]))
+		return c.Fix("the cluster has named another CA; {} shows what the node waits for", "csm why "+resource.Short(x.UnderRevoked[0])).
+			Via(health.OpenNode.On(x.UnderRevoked[0]))
 	case x.RevokedCA.Kind == authority.Root:
 		return c.Fix("pin a new root with `csm ca set-signer`, and run {}; --own goes back to CSM's CA",
-			"csm cluster set-cql-ca "+id+" --ca NEW --reason WHY")
+			"csm cluster set-cql-ca "+id+" --ca NEW --reason WHY").Via(health.OpenCluster)
 	}
-	return c.Fix("have another intermediate sign the new orders, which {} lists", "csm ca orders "+resource.Last(ca))
+	return c.Fix("have another intermediate sign the new orders, which {} lists", "csm ca orders "+resource.Last(ca)).
+		Via(health.OpenOrders.On(ca))
 }
 
 // judgeOrders judges the unanswered orders of one cluster, oldest first. isHeld is true after a restore. It is pure.
@@ -191,7 +194,7 @@ func judgeOrders(s orders.Settings, all []orders.Order, isHeld bool, now time.Ti
 			next = "csm ca answer " + ca + " FILE"
 		}
 		out = append(out, orderStopped.On(o.Cluster, "stopped orders to %s: %d; that of %s: %s", ca, len(stopped), resource.Last(o.Node), o.Problem).
-			Fix(o.Remedy+"; then run {}", next))
+			Fix(o.Remedy+"; then run {}", next).Via(health.OpenOrders.On(s.Authority)))
 	}
 
 	if len(open) == 0 {
@@ -204,17 +207,20 @@ func judgeOrders(s orders.Settings, all []orders.Order, isHeld bool, now time.Ti
 		if troubled >= 0 {
 			o := open[troubled]
 			out = append(out, signerLate.On(o.Cluster, "the order of %s does not reach %s: %s", resource.Last(o.Node), ca, o.Problem).
-				From(o.CreateTime).WorstIf(urgent).Fix("{} shows what to do for each order", "csm ca orders "+ca))
+				From(o.CreateTime).WorstIf(urgent).Fix("{} shows what to do for each order", "csm ca orders "+ca).
+				Via(health.OpenOrders.On(s.Authority)))
 		}
 		return append(out, ordersWait.On(first.Cluster, "requests that wait to be signed by %s: %d%s", ca, len(open), deadline(open)).
 			From(first.CreateTime).WorstIf(urgent).
-			Fix("run {}, have the requests signed, and return them with `csm ca answer "+ca+" FOLDER`", "csm ca orders "+ca+" --out-dir requests"))
+			Fix("run {}, have the requests signed, and return them with `csm ca answer "+ca+" FOLDER`", "csm ca orders "+ca+" --out-dir requests").
+			Via(health.OpenOrders.On(s.Authority)))
 	}
 
 	if isHeld {
 		return append(out, signerLate.On(first.Cluster, "orders that the restore holds: %d%s; %s may have signed them since the backup",
 			len(open), deadline(open), ca).From(first.CreateTime).WorstIf(urgent).
-			Fix("return such certificates with {}; `csm backup resume` sends the other orders", "csm ca answer "+ca+" FILE"))
+			Fix("return such certificates with {}; `csm backup resume` sends the other orders", "csm ca answer "+ca+" FILE").
+			Via(health.OpenOrders.On(s.Authority)))
 	}
 
 	why := "it has not answered yet"
@@ -224,7 +230,8 @@ func judgeOrders(s orders.Settings, all []orders.Order, isHeld bool, now time.Ti
 		return out
 	}
 	return append(out, signerLate.On(first.Cluster, "orders that wait for %s: %d%s; %s", ca, len(open), deadline(open), why).
-		From(first.CreateTime).WorstIf(urgent).Fix("CSM keeps trying; {} shows each order", "csm ca orders "+ca))
+		From(first.CreateTime).WorstIf(urgent).Fix("CSM keeps trying; {} shows each order", "csm ca orders "+ca).
+		Via(health.OpenOrders.On(s.Authority)))
 }
 
 // isUrgent reports whether half of the time between an order and the end of its node's certificate has passed.

@@ -174,7 +174,8 @@ func (s *service) conditions(ctx context.Context) (out []health.Condition, err e
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		if by := all[id].StoppedBy; by != "" {
 			out = append(out, remediationStopped.On(resource.Tenant(id), "automatic remediation is stopped, because %s failed",
-				resource.Last(by)).Fix("see `csm compliance finding remediations`, then run {}", "csm compliance resume"))
+				resource.Last(by)).Fix("see `csm compliance finding remediations`, then run {}", "csm compliance resume").
+				Via(health.OpenFindings))
 		}
 	}
 	return out, err

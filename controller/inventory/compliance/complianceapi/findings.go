@@ -54,7 +54,7 @@ func (s *service) finding(ctx context.Context, name string) (*findingResponse, e
 	f, err := state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) (compliance.RiskFinding, error) {
 		return compliance.ReadFinding(ctx, q, name, s.env.Clock.Now())
 	})
-	return &findingResponse{ETag: rest.Etag(f.Revision), Body: f}, err
+	return &findingResponse{ETag: rest.Etag(f.Revision), Body: withCommand(f)}, err
 }
 
 func (s *service) findingRoutes(a *rest.API) {
@@ -153,7 +153,7 @@ func (s *service) listFindings(ctx context.Context, a *rest.API, in *tenantList)
 	if err != nil {
 		return nil, err
 	}
-	return rest.Paged(ctx, a, in.List, same[compliance.RiskFinding], func(token string) ([]compliance.RiskFinding, string, error) {
+	return rest.Paged(ctx, a, in.List, withCommand, func(token string) ([]compliance.RiskFinding, string, error) {
 		position := func(f compliance.RiskFinding) string { return fmt.Sprintf("%03d %s", 100-f.Risk, f.Name) }
 		page, next := rest.SlicePage(all, position, in.Size(), token)
 		return page, next, nil

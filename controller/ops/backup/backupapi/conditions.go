@@ -50,8 +50,12 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	}
 	var own []health.Condition
 	if f := d.Backups.Obstacle(target); f != nil && !d.Env.Rehearsal {
-		own = append(own, backupUnusable.On(resource.Controller(d.Env.Controller), "%s makes no backups while it leads: %s",
-			d.Env.Controller, f.Message).Do(f.Remedy))
+		c := backupUnusable.On(resource.Controller(d.Env.Controller), "%s makes no backups while it leads: %s",
+			d.Env.Controller, f.Message).Do(f.Remedy)
+		if !target.Enabled() {
+			c.Command = d.Backups.SetupCommand()
+		}
+		own = append(own, c)
 	} else if f := d.Backups.Shortfall(); f != nil {
 		own = append(own, backupUnusable.On(resource.Controller(d.Env.Controller), "%s", f.Message).Do(f.Remedy))
 	}
@@ -71,30 +75,32 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	case !target.Enabled() && own == nil:
 		c = noBackup.On("system", "no backup is configured: when all controllers are lost, so are the CAs").
 			Do(d.Backups.SetupRemedy(target))
+		c.Command = d.Backups.SetupCommand()
 	case newest.Lost():
 		c = backupUnusable.On("system", "the newest backup is lost: %s", newest.Problem).
-			Fix("check the mount or the bucket's lifecycle rules, and what else writes there; then run {}", create)
+			Fix("check the mount or the bucket's lifecycle rules, and what else writes there; then run {}", create).Via(health.CreateBackup)
 		if !slices.ContainsFunc(all, backup.Backup.Usable) {
 			c = c.As(health.Error)
 			c.Message += "; no verified backup is left"
 		}
 	case newest.OldShare:
 		c = backupUnusable.On("system", "no verified backup opens with the current recovery share").
-			Fix("keep the previous share, and run {}", create)
+			Fix("keep the previous share, and run {}", create).Via(health.CreateBackup)
 	case last.IsZero():
-		c = noBackup.On("system", "there is no verified backup yet").Fix("run {}", create)
+		c = noBackup.On("system", "there is no verified backup yet").Fix("run {}", create).Via(health.CreateBackup)
 	case newest.IsMisdated:
-		c = backupOld.On("system", "the age of the last verified backup is unknown, because a wrong clock has dated it").Fix("run {}", create)
+		c = backupOld.On("system", "the age of the last verified backup is unknown, because a wrong clock has dated it").Fix("run {}", create).
+			Via(health.CreateBackup)
 	case now.Sub(last) > limit:
 		c = backupOld.On("system", "the last verified backup was made %s", cli.Ago(now, last)).From(last).
-			Fix("`csm backup list` shows what failed; {} makes one now", create)
+			Fix("`csm backup list` shows what failed; {} makes one now", create).Via(health.CreateBackup)
 	case newest.LacksKeys() && now.Sub(newest.MissingKeyTime) > keyGrace:
 		missing, err := d.describeMissingCAs(ctx, newest)
 		if err != nil {
 			return nil, err
 		}
 		c = backupLacksKeys.On("system", "no verified backup has all CA keys: a restore would lose the newest%s", missing).
-			From(newest.MissingKeyTime).Fix("`csm backup list` shows what failed; {} makes one now", create)
+			From(newest.MissingKeyTime).Fix("`csm backup list` shows what failed; {} makes one now", create).Via(health.CreateBackup)
 	default:
 		return own, nil
 	}

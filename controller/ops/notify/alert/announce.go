@@ -137,6 +137,9 @@ func announcement(c comparison, active silences, d Delays, now time.Time) *clust
 	return n
 }
 
+// maxText limits the summary and the remedy that an alert stores.
+const maxText = 2048
+
 // announce stores the comparisons and records their events. One that fails does not hold back the others.
 func announce(ctx context.Context, store *state.Store, log state.Log, all []comparison, d Delays, now time.Time) error {
 	active, err := activeSilences(ctx, store, now)
@@ -144,7 +147,7 @@ func announce(ctx context.Context, store *state.Store, log state.Log, all []comp
 		return err
 	}
 	for _, c := range all {
-		c.change.Summary, c.change.Remedy = fit(c.change.Summary, 2048), fit(c.change.Remedy, 2048)
+		c.change.Summary, c.change.Remedy = fit(c.change.Summary, maxText), fit(c.change.Remedy, maxText)
 		if n := announcement(c, active, d, now); n != nil && ctx.Err() == nil {
 			_, failed := log.Propose(ctx, state.Proposal{Actor: "system", Command: n})
 			err = cmp.Or(err, failed)

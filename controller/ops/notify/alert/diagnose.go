@@ -28,7 +28,7 @@ func (t *ExpiryTracker) Conditions(ctx context.Context) (out []health.Condition,
 		}
 		message := strings.TrimPrefix(a.Summary, DisplayName(a.Resource)+": ")
 		out = append(out, health.KindOf(a.Type).On(a.Resource, "%s", message).From(a.Created).WorstIf(a.Severity >= events.High).
-			Fix("{} lists the certificates; "+a.Remedy, "csm notify alerts -o wide"))
+			Fix("{} lists the certificates; "+a.Remedy, "csm notify alerts -o wide").Via(health.OpenChannels))
 	}
 	more, err := t.storeConditions(ctx, ofStores)
 	return append(out, more...), err
@@ -55,7 +55,7 @@ func (t *ExpiryTracker) storeConditions(ctx context.Context, announced map[uint6
 				Fix("run {} on the node, and repair the store", "csm-agent inspect"))
 		case cert.NotAfter.Sub(now) > health.LeafWarning:
 			out = append(out, nodeExpiry.On(node, "the certificate of store %s expires at %s",
-				store, cert.NotAfter.UTC().Format(time.RFC3339)).Run("csm why "+resource.Short(node)))
+				store, cert.NotAfter.UTC().Format(time.RFC3339)).Run("csm why "+resource.Short(node)).Via(health.OpenNode))
 		}
 	}
 	return out, err

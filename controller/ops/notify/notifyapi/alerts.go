@@ -6,22 +6,24 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // Alert is a problem that has been announced and is not yet resolved.
 type Alert struct {
-	Name       string    `json:"name" example:"tenants/default/alerts/3f1c9a0d5b7e2468"`
-	Type       string    `json:"type" example:"certificate-expires" doc:"the type of a health condition, or of an expiry warning"`
-	Severity   string    `json:"severity" enum:"info,low,medium,high,critical"`
-	Resource   string    `json:"resource" example:"tenants/default/applications/orders"`
-	Summary    string    `json:"summary" example:"application default/orders: a certificate expires within 14d"`
-	Remedy     string    `json:"remedy,omitempty"`
-	Items      []string  `json:"items,omitempty" doc:"the certificates or nodes, worst first"`
-	Silence    string    `json:"silence,omitempty" doc:"the silence that keeps it from people"`
-	CreateTime time.Time `json:"createTime"`
-	Revision   uint64    `json:"revision"`
+	Name       string                `json:"name" example:"tenants/default/alerts/3f1c9a0d5b7e2468"`
+	Type       string                `json:"type" example:"certificate-expires" doc:"the type of a health condition, or of an expiry warning"`
+	Severity   string                `json:"severity" enum:"info,low,medium,high,critical"`
+	Resource   string                `json:"resource" example:"tenants/default/applications/orders"`
+	Summary    string                `json:"summary" example:"application default/orders: a certificate expires within 14d"`
+	Remedy     string                `json:"remedy,omitempty"`
+	Command    *health.RemedyCommand `json:"command,omitempty" doc:"the command of the remedy; only in a list, and while the cause lasts"`
+	Items      []string              `json:"items,omitempty" doc:"the certificates or nodes, worst first"`
+	Silence    string                `json:"silence,omitempty" doc:"the silence that keeps it from people"`
+	CreateTime time.Time             `json:"createTime"`
+	Revision   uint64                `json:"revision"`
 }
 
 func alertOf(a alert.Alert) Alert {
@@ -62,7 +64,14 @@ func (s *api) listAlerts(ctx context.Context, in *struct{ rest.List }) (*rest.Pa
 	// An alert belongs to the cluster or application that it is about, although its name is below the tenant.
 	all = slices.DeleteFunc(all, func(a alert.Alert) bool { return !reach.Covers(a.Resource) })
 	name := func(a alert.Alert) string { return a.Name }
-	return rest.Paged(ctx, s.API, in.List, alertOf, func(token string) ([]alert.Alert, string, error) {
+
+	commands := alert.Commands(ctx, all, s.observe)
+	withCommand := func(a alert.Alert) Alert {
+		v := alertOf(a)
+		v.Command = commands[a.Name]
+		return v
+	}
+	return rest.Paged(ctx, s.API, in.List, withCommand, func(token string) ([]alert.Alert, string, error) {
 		page, next := rest.SlicePage(rest.ByName(all, name), name, in.Size(), token)
 		return page, next, nil
 	})

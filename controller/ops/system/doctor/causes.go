@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
@@ -26,10 +25,6 @@ func IsNotSecuredYet(x Finding) bool {
 	return slices.Contains(notSecuredYet, x.Type) || x.CausedBy == UnsafeCluster.Type
 }
 
-func isSecureCommand(c *health.RemedyCommand) bool {
-	return c != nil && strings.HasPrefix(c.Line, "csm cluster secure ")
-}
-
 const accessCannotEnd = "access-cannot-end"
 
 // needAccessControl are the problems of database roles that arise while a node checks no logins or permissions.
@@ -40,7 +35,7 @@ func foldOpenNodes(findings []Finding) {
 	type key struct{ resource, kind string }
 	secures, lacksTLS := map[key]bool{}, map[string]bool{}
 	for _, x := range findings {
-		if isSecureCommand(x.Command) && x.CausedBy == "" {
+		if x.Command.Is(health.SecureCluster) && x.CausedBy == "" {
 			secures[key{x.Resource, x.Type}] = true
 		}
 	}

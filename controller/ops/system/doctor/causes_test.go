@@ -5,15 +5,16 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 )
 
 func TestOnlyWhatSecuringCuresIsFoldedIntoAReopening(t *testing.T) {
 	const n1, n2 = "tenants/a/clusters/prod/nodes/n1", "tenants/a/clusters/prod/nodes/n2"
-	for remedy, want := range map[string][]string{
-		"csm cluster secure prod": {"", ProtectionLost, "", ""},
-		"nodetool enableauditlog": {"", "", "", ""},
+	for remedy, want := range map[*health.RemedyCommand][]string{
+		health.SecureCluster.Command(n1, "csm cluster secure prod"): {"", ProtectionLost, "", ""},
+		health.NewCommand(n1, "nodetool enableauditlog"):            {"", "", "", ""},
 	} {
-		findings := []Finding{{Resource: n1, Type: ProtectionLost, Command: &health.RemedyCommand{Line: remedy}},
+		findings := []Finding{{Resource: n1, Type: ProtectionLost, Command: remedy},
 			{Resource: n1, Type: "settings-weakened"}, {Resource: n2, Type: "settings-weakened"}, {Resource: n1, Type: "leaf-expires"}}
 		foldOpenNodes(findings)
 
@@ -22,7 +23,7 @@ func TestOnlyWhatSecuringCuresIsFoldedIntoAReopening(t *testing.T) {
 			got = append(got, x.CausedBy)
 		}
 		if !slices.Equal(got, want) {
-			t.Errorf("with %q: got the causes %q, want %q", remedy, got, want)
+			t.Errorf("with %q: got the causes %q, want %q", remedy.Line, got, want)
 		}
 	}
 }
@@ -47,6 +48,14 @@ func TestProblemsOfRolesAreFoldedOnlyIntoALossOfAccessControl(t *testing.T) {
 			if got := findings[0].CausedBy; got != test.want {
 				t.Errorf("%s: got the cause %q of %s, want %q", name, got, kind, test.want)
 			}
+		}
+	}
+}
+
+func TestSecuringIsTheOnlyCommandOfTheRulesOfSafety(t *testing.T) {
+	for _, r := range safety.Rules {
+		if got := r.Examine.Command; got != "" && got != "csm cluster secure" {
+			t.Errorf("%s: got the command %q, but JudgeSafety names the operation that secures a cluster", r.ID, got)
 		}
 	}
 }

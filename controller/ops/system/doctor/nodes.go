@@ -36,7 +36,7 @@ func doNotRestart(f Facts, _ Limits) []Finding {
 		return nil
 	}
 
-	command := health.NewCommand(nodes[0],
+	command := health.OpenCluster.Command(nodes[0],
 		"csm cluster reissue -c "+resource.Segment(nodes[0], "clusters")+" --reason expired --dry-run"+caFirst(f, nodes[0]))
 	return []Finding{{Severity: Critical, Code: "do-not-restart", Check: CheckRestart, Resource: nodes[0],
 		Subject: resource.Short(nodes[0]),
@@ -89,7 +89,9 @@ func withRenewalRemedy(c health.Condition, f Facts, n api.Node, s api.Store) hea
 	if !n.Agent.Connected {
 		return c.Run("csm-agent doctor   # on " + resource.Short(n.Name))
 	}
-	return c.Run(nodehealth.RenewCommand(n.Name, s.State == "foreign") + caFirst(f, n.Name))
+
+	renew, action := nodehealth.RenewCommand(n.Name, s.State == "foreign")
+	return c.Run(renew + caFirst(f, n.Name)).Via(action)
 }
 
 var frozen = health.Define(health.Kind{Type: "frozen", Scope: health.Anywhere, Severity: health.Info,
@@ -122,7 +124,7 @@ func freezes(f Facts, l Limits) (out []Finding) {
 // JudgeFreeze returns the condition of a freeze, given the nodes of any scope whose certificates expire soon.
 func JudgeFreeze(z api.Freeze, expiring []string, now time.Time) health.Condition {
 	c := frozen.On(z.Scope, "frozen since %s by %s (%s)", cli.Ago(now, z.Since), resource.ActorName(z.Actor), z.Reason).
-		Run(nodehealth.UnfreezeCommand(z.Scope))
+		Run(nodehealth.UnfreezeCommand(z.Scope)).Via(health.Unfreeze)
 	due := slices.DeleteFunc(slices.Clone(expiring), func(node string) bool {
 		return z.Scope != "system" && !strings.HasPrefix(node+"/", z.Scope+"/")
 	})

@@ -60,10 +60,11 @@ func (p Production) Lacks() (out []Finding) {
 		add(c)
 	}
 	if p.IsUnpaged && p.UntriedChannel != "" {
-		add(noChannel.On("system", "the channel %s has never delivered a message", p.UntriedChannel).Run("csm notify test " + p.UntriedChannel))
+		add(noChannel.On("system", "the channel %s has never delivered a message", p.UntriedChannel).Run("csm notify test " + p.UntriedChannel).
+			Via(health.OpenChannels))
 	} else if p.IsUnpaged {
 		add(noChannel.On("system", "no channel would tell a person of a fault").
-			Run("csm notify create system/pager --type pagerduty --secret-file pagerduty.key"))
+			Run("csm notify create system/pager --type pagerduty --secret-file pagerduty.key").Via(health.OpenChannels))
 	}
 	if p.LocalBackups != "" {
 		add(backupsOnHost.On("system", "backups stay on the controllers' own disks, in %s", p.LocalBackups).

@@ -31,7 +31,7 @@ var (
 func JudgeInvited(node string) health.Condition {
 	return notJoined.On(node, "the node was invited, and no agent has joined").
 		Fix("if it will not come, run `csm node delete "+resource.Short(node)+" --reason ...`; otherwise run the output of {} on it",
-			"csm cluster join-command "+resource.Short(node))
+			"csm cluster join-command "+resource.Short(node)).Via(health.AddNodes)
 }
 
 // JudgeSafety returns the condition of a cluster's verdict, if it has one. worst is the rule that decided it, and ofNodes holds the
@@ -54,21 +54,21 @@ func JudgeSafety(cluster string, v safety.Verdict, worst *safety.Rule, ofNodes [
 	if worst.Examine.Command == "" {
 		return []health.Condition{c.Do(worst.Examine.Fix)}
 	}
-	return []health.Condition{c.Fix("run {}", worst.Examine.Command+" "+resource.Last(cluster))}
+	return []health.Condition{c.Fix("run {}", worst.Examine.Command+" "+resource.Last(cluster)).Via(health.SecureCluster)}
 }
 
 // WhileSecuring rewords a remedy that would ask for the run which is already under way.
 func WhileSecuring(c health.Condition) health.Condition {
-	if !isSecureCommand(c.Command) {
+	if !c.Command.Is(health.SecureCluster) {
 		return c
 	}
-	return c.Fix("a securing has begun; {} follows it, or says what it needs", c.Command.Line)
+	return c.Fix("a securing has begun; {} follows it, or says what it needs", c.Command.Line).Via(health.SecureCluster)
 }
 
 func explainUnknown(c health.Condition, v safety.Verdict) health.Condition {
 	id := resource.Last(c.Resource)
 	if slices.Equal(v.Unknown, []string{safety.DefaultPasswordTopic}) {
-		return c.Fix("after {}, the agents try it", "csm protection keep "+id)
+		return c.Fix("after {}, the agents try it", "csm protection keep "+id).Via(health.KeepProtections)
 	}
-	return c.Fix("{} says what the agents cannot see", "csm cluster readiness "+id)
+	return c.Fix("{} says what the agents cannot see", "csm cluster readiness "+id).Via(health.OpenCluster)
 }

@@ -75,7 +75,8 @@ func workConditions(clusters []summary.Facts, known []health.Condition) (out []h
 				continue
 			}
 
-			out = append(out, doctor.WorkInProgress.On(f.Cluster.Name, "%s", w.Describe(f.Cluster.Name)).Run(w.StatusCommand()))
+			out = append(out, doctor.WorkInProgress.On(f.Cluster.Name, "%s", w.Describe(f.Cluster.Name)).Run(w.StatusCommand()).
+				Via(health.OpenCluster))
 		}
 	}
 	return out

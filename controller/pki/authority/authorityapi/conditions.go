@@ -51,7 +51,7 @@ func revokedConditions(revoked []authority.RevokedCA) (out []health.Condition) {
 			effect = "clients that check revocation refuse the remaining certificates of " + authority.ShortName(r.InUse)
 		}
 		out = append(out, authorityRevoked.On(r.Issuer.Name, "the %s CA %s is revoked: %s",
-			r.Issuer.Kind, authority.ShortName(r.Issuer.Name), effect).Run(r.Remedy))
+			r.Issuer.Kind, authority.ShortName(r.Issuer.Name), effect).Run(r.Remedy).Via(r.Action))
 	}
 	return out
 }
@@ -81,7 +81,7 @@ func addressConditions(issuers []authority.Issuer, controllerHosts []string) (ou
 		out = append(out, oneAddress.On(i.Authority, "certificates of issuer %s name only the controller %s for revocation lists",
 			resource.Last(i.Name), host).
 			Run(fmt.Sprintf("csm ca create-issuer %s --region %s   # read docs/guides/revocation.md first",
-				resource.Last(i.Authority), i.Region)))
+				resource.Last(i.Authority), i.Region)).Via(health.CreateIssuer))
 	}
 	return out
 }

@@ -82,9 +82,11 @@ func expiryConditions(ends []revocation.End, uses endingUses, now time.Time) (ou
 		case e.Pinned:
 			out = append(out, c.Do(authority.PinnedReplacementRemedy(e.Authority)))
 		case e.Authority != authority.SystemName && (e.Kind == authority.Root || !hasRoot):
-			out = append(out, c.Do(authority.ReplacementRemedy(e.Authority)))
+			out = append(out, c.Fix(authority.ReplacementRemedy(e.Authority), authority.ReplacementCommand(e.Authority)).
+				Via(health.CreateAuthority))
 		default:
-			out = append(out, c.Run(renewalCommand(e)))
+			line, action := renewalCommand(e)
+			out = append(out, c.Run(line).Via(action))
 		}
 	}
 	return out
@@ -103,17 +105,18 @@ func expiryMessage(e revocation.End, usedBy []uses.AuthorityUse, now time.Time) 
 	return text
 }
 
-func renewalCommand(e revocation.End) string {
+func renewalCommand(e revocation.End) (line string, _ health.Action) {
 	ca, issuer, tenant := resource.Last(e.Authority), resource.Last(e.Issuer), resource.Segment(e.Authority, "tenants")
 	switch {
 	case e.Authority == authority.SystemName:
-		return "csm rotation plan --system   # CSM starts it by itself, unless ca_renewal is false or an upgrade is not finalized"
+		return "csm rotation plan --system   # CSM starts it by itself, unless ca_renewal is false or an upgrade is not finalized",
+			health.Action{}
 	case e.VaultParent != "":
 		return fmt.Sprintf("csm ca renew %s/%s --reason expires --dry-run -T %s   # %s signs it, for at most the engine's max-lease-ttl",
-			ca, issuer, tenant, e.VaultParent)
+			ca, issuer, tenant, e.VaultParent), health.OpenAuthority
 	case e.Foreign:
 		return fmt.Sprintf("csm ca csr %[1]s --region %[2]s -T %[3]s   # have it signed by your CA, then: "+
-			"csm ca install %[1]s --chain FILE -T %[3]s", ca, cmp.Or(e.Region, "REGION"), tenant)
+			"csm ca install %[1]s --chain FILE -T %[3]s", ca, cmp.Or(e.Region, "REGION"), tenant), health.Action{}
 	}
-	return fmt.Sprintf("csm ca create-issuer %s --region %s -T %s", ca, e.Region, tenant)
+	return fmt.Sprintf("csm ca create-issuer %s --region %s -T %s", ca, e.Region, tenant), health.CreateIssuer
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -20,10 +21,11 @@ const Internode = "internode"
 
 // AuthorityUse is something that stops working when an authority ends.
 type AuthorityUse struct {
-	Kind   string `json:"kind" example:"cluster" doc:"cluster, internode, port, ledger, acme-directory, application, database or certificate; for the system CA: controller or agents"`
-	Name   string `json:"name,omitempty" doc:"missing in an entry that stands for several"`
-	Detail string `json:"detail,omitempty"`
-	Remedy string `json:"remedy" doc:"how to move it to another authority, called NEW"`
+	Kind    string                `json:"kind" example:"cluster" doc:"cluster, internode, port, ledger, acme-directory, application, database or certificate; for the system CA: controller or agents"`
+	Name    string                `json:"name,omitempty" doc:"missing in an entry that stands for several"`
+	Detail  string                `json:"detail,omitempty"`
+	Remedy  string                `json:"remedy" doc:"how to move it to another authority, called NEW"`
+	Command *health.RemedyCommand `json:"command,omitempty" doc:"the command of the remedy, if it has one"`
 	// Permission lets a caller see Name.
 	Permission string `json:"-"`
 	// Issuer is the full name of the one issuer that it depends on. It is empty if any issuer of the authority may sign for it.
