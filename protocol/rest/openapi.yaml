@@ -1726,6 +1726,9 @@ components:
     Alert:
       additionalProperties: false
       properties:
+        command:
+          $ref: '#/components/schemas/RemedyCommand'
+          description: the command of the remedy; only in a list, and while the cause lasts
         createTime:
           format: date-time
           type: string
@@ -2907,6 +2910,9 @@ components:
     AuthorityUse:
       additionalProperties: false
       properties:
+        command:
+          $ref: '#/components/schemas/RemedyCommand'
+          description: the command of the remedy, if it has one
         detail:
           type: string
         kind:
@@ -7484,6 +7490,9 @@ components:
     Gateway:
       additionalProperties: false
       properties:
+        command:
+          $ref: '#/components/schemas/RemedyCommand'
+          description: the command of the remedy, if it has one
         cqlPort:
           examples:
             - 29042
@@ -11698,6 +11707,9 @@ components:
         code:
           description: stable word, such as not-onboarded, not-taken-over, store-blocked, gave-up, mode, held or frozen
           type: string
+        command:
+          $ref: '#/components/schemas/RemedyCommand'
+          description: the command of the remedy, if it has one
         message:
           type: string
         remedy:
@@ -15572,6 +15584,16 @@ components:
         onHost:
           description: it must run on the host of the node or controller
           type: boolean
+        operation:
+          description: ID of the operation that carries the remedy out, or that shows its state
+          examples:
+            - renewNode
+          type: string
+        resource:
+          description: full name of what the operation acts on; the ID - stands for all
+          examples:
+            - tenants/default/clusters/prod-eu/nodes/n7
+          type: string
         tenant:
           examples:
             - default
@@ -16953,6 +16975,9 @@ components:
         assigned:
           description: a person has set the owner
           type: boolean
+        command:
+          $ref: '#/components/schemas/RemedyCommand'
+          description: the command of the advice; only for a built-in rule
         createTime:
           format: date-time
           type: string

@@ -256,16 +256,17 @@ type AgentView struct {
 }
 
 type Alert struct {
-	CreateTime time.Time `json:"createTime"`
-	Items      []string  `json:"items,omitzero"` // the certificates or nodes, worst first
-	Name       string    `json:"name"`
-	Remedy     string    `json:"remedy,omitzero"`
-	Resource   string    `json:"resource"`
-	Revision   int64     `json:"revision"`
-	Severity   string    `json:"severity"`         // (known values: info, low, medium, high, critical)
-	Silence    string    `json:"silence,omitzero"` // the silence that keeps it from people
-	Summary    string    `json:"summary"`
-	Type       string    `json:"type"` // the type of a health condition, or of an expiry warning
+	Command    *RemedyCommand `json:"command,omitzero"` // the command of the remedy; only in a list, and while the cause lasts
+	CreateTime time.Time      `json:"createTime"`
+	Items      []string       `json:"items,omitzero"` // the certificates or nodes, worst first
+	Name       string         `json:"name"`
+	Remedy     string         `json:"remedy,omitzero"`
+	Resource   string         `json:"resource"`
+	Revision   int64          `json:"revision"`
+	Severity   string         `json:"severity"`         // (known values: info, low, medium, high, critical)
+	Silence    string         `json:"silence,omitzero"` // the silence that keeps it from people
+	Summary    string         `json:"summary"`
+	Type       string         `json:"type"` // the type of a health condition, or of an expiry warning
 }
 
 type Anchor struct {
@@ -552,10 +553,11 @@ type AuthorityChange struct {
 }
 
 type AuthorityUse struct {
-	Detail string `json:"detail,omitzero"`
-	Kind   string `json:"kind"`          // cluster, internode, port, ledger, acme-directory, application, database or certificate; for the system CA: controller or agents
-	Name   string `json:"name,omitzero"` // missing in an entry that stands for several
-	Remedy string `json:"remedy"`        // how to move it to another authority, called NEW
+	Command *RemedyCommand `json:"command,omitzero"` // the command of the remedy, if it has one
+	Detail  string         `json:"detail,omitzero"`
+	Kind    string         `json:"kind"`          // cluster, internode, port, ledger, acme-directory, application, database or certificate; for the system CA: controller or agents
+	Name    string         `json:"name,omitzero"` // missing in an entry that stands for several
+	Remedy  string         `json:"remedy"`        // how to move it to another authority, called NEW
 }
 
 type Backup struct {
@@ -1782,16 +1784,17 @@ type Freeze struct {
 }
 
 type Gateway struct {
-	CQLPort      int64         `json:"cqlPort"`
-	CreateTime   time.Time     `json:"createTime"`
-	Datacenter   string        `json:"datacenter"` // the data centre that drivers treat as local
-	Host         string        `json:"host"`
-	MetadataPort int64         `json:"metadataPort"`
-	Name         string        `json:"name"`
-	Nodes        []GatewayNode `json:"nodes"`
-	Problem      string        `json:"problem,omitzero"` // why the state is not ready
-	Remedy       string        `json:"remedy,omitzero"`
-	State        string        `json:"state"` // of the ring; it does not say whether a process runs (known values: ready, needsRollout, noNodes)
+	Command      *RemedyCommand `json:"command,omitzero"` // the command of the remedy, if it has one
+	CQLPort      int64          `json:"cqlPort"`
+	CreateTime   time.Time      `json:"createTime"`
+	Datacenter   string         `json:"datacenter"` // the data centre that drivers treat as local
+	Host         string         `json:"host"`
+	MetadataPort int64          `json:"metadataPort"`
+	Name         string         `json:"name"`
+	Nodes        []GatewayNode  `json:"nodes"`
+	Problem      string         `json:"problem,omitzero"` // why the state is not ready
+	Remedy       string         `json:"remedy,omitzero"`
+	State        string         `json:"state"` // of the ring; it does not say whether a process runs (known values: ready, needsRollout, noNodes)
 }
 
 type GatewayKey struct {
@@ -2874,10 +2877,11 @@ type NotificationSettingsChange struct {
 }
 
 type Obstacle struct {
-	Code    string `json:"code"` // stable word, such as not-onboarded, not-taken-over, store-blocked, gave-up, mode, held or frozen
-	Message string `json:"message"`
-	Remedy  string `json:"remedy"`         // what the operator must do
-	Store   string `json:"store,omitzero"` // store that it concerns; empty: the whole node
+	Code    string         `json:"code"`             // stable word, such as not-onboarded, not-taken-over, store-blocked, gave-up, mode, held or frozen
+	Command *RemedyCommand `json:"command,omitzero"` // the command of the remedy, if it has one
+	Message string         `json:"message"`
+	Remedy  string         `json:"remedy"`         // what the operator must do
+	Store   string         `json:"store,omitzero"` // store that it concerns; empty: the whole node
 }
 
 type OmittedFindings struct {
@@ -3359,11 +3363,13 @@ type Remediation struct {
 }
 
 type RemedyCommand struct {
-	Cluster string `json:"cluster,omitzero"`
-	Line    string `json:"line"` // works in any context; replace ... and words in capitals
-	Node    string `json:"node,omitzero"`
-	OnHost  bool   `json:"onHost,omitzero"` // it must run on the host of the node or controller
-	Tenant  string `json:"tenant,omitzero"`
+	Cluster   string `json:"cluster,omitzero"`
+	Line      string `json:"line"` // works in any context; replace ... and words in capitals
+	Node      string `json:"node,omitzero"`
+	OnHost    bool   `json:"onHost,omitzero"`    // it must run on the host of the node or controller
+	Operation string `json:"operation,omitzero"` // ID of the operation that carries the remedy out, or that shows its state
+	Resource  string `json:"resource,omitzero"`  // full name of what the operation acts on; the ID - stands for all
+	Tenant    string `json:"tenant,omitzero"`
 }
 
 type RemoveBody struct {
@@ -3735,6 +3741,7 @@ type Risk struct {
 type RiskFinding struct {
 	Advice       string            `json:"advice,omitzero"`   // what a person can do
 	Assigned     bool              `json:"assigned,omitzero"` // a person has set the owner
+	Command      *RemedyCommand    `json:"command,omitzero"`  // the command of the advice; only for a built-in rule
 	CreateTime   time.Time         `json:"createTime"`
 	Evidence     string            `json:"evidence"`              // the values that the rule read
 	Exception    *FindingException `json:"exception,omitzero"`    // the exception, also after it has expired
