@@ -7,7 +7,7 @@ import { FirstFew } from './FirstFew'
 import { Note } from './Page'
 import { Prose } from './Prose'
 import { RemedyButton } from './remedy/RemedyButton'
-import type { Advice } from './remedy/remedies'
+import type { Command } from './remedy/remedies'
 import { type Tone, toneOf } from './Status'
 import classes from './ui.module.css'
 
@@ -72,10 +72,9 @@ export function ProblemNotice({
 export interface Finding {
   message: string
   remedy?: string
-  command?: Advice
-  severity?: string
   /** With it, the remedy gets a button. */
-  resource?: string
+  command?: Command
+  severity?: string
 }
 
 /** Lists findings with their remedies. Those without a severity get the given tone. */
@@ -86,14 +85,14 @@ export function Findings({ findings, tone = 'warn' }: { findings: Finding[] | nu
   const worstFirst = [...distinct.values()].sort((a, b) => rank(b) - rank(a))
   return (
     <FirstFew>
-      {worstFirst.map(({ message, remedy, command, severity, resource }) => (
+      {worstFirst.map(({ message, remedy, command, severity }) => (
         <Notice key={message} tone={severity ? toneOf(severity) : tone} title={<Prose text={message} />}>
           {remedy && (
             <Text>
               <Prose text={remedy} />
             </Text>
           )}
-          {resource && <RemedyButton command={command} text={remedy} resource={resource} />}
+          <RemedyButton command={command} />
         </Notice>
       ))}
     </FirstFew>

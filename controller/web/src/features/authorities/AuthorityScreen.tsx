@@ -89,7 +89,7 @@ function Uses({ uses }: { uses: Schemas['AuthorityUse'][] }) {
         Kind: ({ use }) => (use.kind === 'cluster' ? 'Cluster' : label(use.kind)),
         Name: ({ use }) => use.detail ?? <NameLink name={use.name} />,
         'To move it to the authority NEW': ({ use }) => <code>{use.remedy}</code>,
-        '': ({ use }) => <RemedyButton text={use.remedy} resource={use.name} />,
+        '': ({ use }) => <RemedyButton command={use.command} />,
       }}
     />
   )

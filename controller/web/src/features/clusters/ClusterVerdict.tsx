@@ -67,9 +67,7 @@ export function ClusterVerdict({ summary, cause, busy }: Props) {
           )}
           <Others findings={others} />
         </Stack>
-        {finding && !busy && (
-          <RemedyButton primary command={finding.command} text={finding.next} resource={finding.resource} />
-        )}
+        {finding && !busy && <RemedyButton primary command={finding.command} />}
         {summary && (
           <ConnectApplication tenant={tenant} cluster={summary.cluster} hidden={busy || state !== 'secured'} />
         )}

@@ -49,13 +49,14 @@ export function FreezeAction({
 
 export function FreezeNotice({ freeze, children }: { freeze: Freeze | undefined; children?: ReactNode }) {
   if (!freeze) return null
-  const wide = freeze.scope === 'system' ? 'system' : /^tenants\/[^/]+$/.test(freeze.scope) && 'tenant'
+  const operation =
+    freeze.scope === 'system' ? 'unfreezeSystem' : /^tenants\/[^/]+$/.test(freeze.scope) && 'unfreezeTenant'
   return (
     <Notice tone="warn" title={`Frozen: ${freeze.reason}`}>
       <Note>
         {actorName(freeze.actor)} froze {shortName(freeze.scope)} <Time value={freeze.since} />. {freeze.alarm}
       </Note>
-      {children ?? (wide && <RemedyButton text={`csm ${wide} unfreeze`} resource={freeze.scope} />)}
+      {children ?? (operation && <RemedyButton command={{ operation, resource: freeze.scope }} />)}
     </Notice>
   )
 }

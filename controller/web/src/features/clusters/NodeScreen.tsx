@@ -48,9 +48,7 @@ export default function NodeScreen() {
         {(node) => (
           <>
             <FreezeNotice freeze={node.frozen} />
-            <Findings
-              findings={[...(node.obstacle ? [{ ...node.obstacle, resource: name }] : []), ...(node.conditions ?? [])]}
-            />
+            <Findings findings={[...(node.obstacle ? [node.obstacle] : []), ...(node.conditions ?? [])]} />
             <SideBySide
               main={
                 <>

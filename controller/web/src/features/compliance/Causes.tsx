@@ -76,7 +76,7 @@ export function Causes({ findings }: { findings: Finding[] }) {
           <>
             {capitalize(worst.problem)}
             <Detail text={worst.advice} />
-            <RemedyButton text={worst.advice} resource={worst.resource} />
+            <RemedyButton command={worst.command} />
           </>
         ),
         Risk: ({ worst }) => <Status state={worst.level} tone={tones[worst.level]} />,

@@ -35,11 +35,11 @@ const columns: Columns<Finding> = {
       ))}
     </div>
   ),
-  Problem: ({ problem, advice, remedy, resource }) => (
+  Problem: ({ problem, advice, remedy, command }) => (
     <div>
       {problem}
       <Detail text={advice} />
-      {!remedy && <RemedyButton text={advice} resource={resource} />}
+      {!remedy && <RemedyButton command={command} />}
     </div>
   ),
   Subject: ({ resource, label, evidence, source, observeTime, unconfirmed }) => (

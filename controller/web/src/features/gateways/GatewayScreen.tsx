@@ -55,9 +55,9 @@ export default function GatewayScreen() {
       }
     >
       <Loaded query={query}>
-        {({ host, metadataPort, cqlPort, datacenter, problem, remedy, nodes }) => (
+        {({ host, metadataPort, cqlPort, datacenter, problem, remedy, command, nodes }) => (
           <>
-            <Findings findings={problem ? [{ message: problem, remedy, resource: name }] : []} />
+            <Findings findings={problem ? [{ message: problem, remedy, command }] : []} />
             <Section>
               <Facts
                 facts={{

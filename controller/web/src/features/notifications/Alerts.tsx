@@ -31,11 +31,11 @@ export function Alerts({ tenant }: { tenant: string }) {
         values={{ Severity: ({ severity }) => [Object.keys(tones).indexOf(severity), severity] }}
         empty={<Empty icon={BellOff} title="No open alerts" />}
         columns={{
-          Alert: ({ summary, remedy, resource }) => (
+          Alert: ({ summary, remedy, command }) => (
             <>
               <Prose text={summary} />
               <Detail text={remedy} />
-              <RemedyButton text={remedy} resource={resource} />
+              <RemedyButton command={command} />
             </>
           ),
           Severity: ({ severity }) => <Status state={severity} tone={tones[severity]} />,

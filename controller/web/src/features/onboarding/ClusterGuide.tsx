@@ -62,7 +62,7 @@ export function ClusterGuide({ cluster, nodes }: { cluster: Schemas['Cluster']; 
           const [current, text] = stages[stage]
           const obstacles = behind.flatMap(({ name, obstacle }) =>
             obstacle && obstacle.code !== 'not-taken-over'
-              ? [{ ...obstacle, resource: name, message: `On ${lastId(name)}: ${obstacle.message}` }]
+              ? [{ ...obstacle, message: `On ${lastId(name)}: ${obstacle.message}` }]
               : [],
           )
           return (

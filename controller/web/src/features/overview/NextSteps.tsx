@@ -92,7 +92,7 @@ function Card({
   consequences?: Finding[]
   children?: ReactNode
 }) {
-  const { severity, resource, subject, headline, message, next, command } = finding
+  const { severity, resource, subject, headline, message, command } = finding
   return (
     <Stack gap={6}>
       <Group gap="xs">
@@ -102,7 +102,7 @@ function Card({
       <Text>
         <Prose text={headline ?? message} about={lastId(resource ?? '')} />
       </Text>
-      <RemedyButton command={command} text={next} resource={resource} />
+      <RemedyButton command={command} />
       <Advice finding={finding} consequences={consequences} said={headline ?? message} />
       {children}
     </Stack>
@@ -118,8 +118,8 @@ interface AdviceProps {
 
 /** What a person must do by hand, and in a fold all that a button makes unnecessary. */
 export function Advice({ finding, consequences = [], said }: AdviceProps) {
-  const { resource = '', subject, message, next, command, runbook, waitsFor } = finding
-  const remedy = remedyOf(command ?? next ?? '', resource, useTenant())
+  const { subject, message, next, command, runbook, waitsFor } = finding
+  const remedy = remedyOf(command, useTenant())
   const byHand = !!waitsFor || !remedy || remedy.operation.method === 'GET'
   const page = runbook && /\/docs\/(.*)\.md/.exec(runbook)?.[1]
 

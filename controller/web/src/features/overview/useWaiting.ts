@@ -25,16 +25,16 @@ function taskOf({ resource = '', message, waitsFor = '', command }: Schemas['Doc
   const cluster = ancestor(resource, 'clusters')
   const [noun = ''] = waitsFor.split(':')
   const process = noun === 'migration' ? 'Security change' : label(noun)
-  const ca = /csm ca (?:orders|answer) (\S+)/.exec(command?.line ?? '')?.[1]
-  if (ca)
+  const remedy = remedyOf(command, tenant)
+  if (remedy?.operation === api.listOrders)
     return {
-      screen: `${tenant}/authorities/${ca}`,
+      screen: remedy.name,
       title: `Requests of ${lastId(cluster)}`,
       detail: message,
       verb: 'Open',
     }
   return {
-    screen: cluster || (remedyOf(command ?? '', resource, tenant)?.screen ?? tenant),
+    screen: cluster || (remedy?.screen ?? tenant),
     title: cluster ? `${process} of ${lastId(cluster)}` : `${process}: ${shortName(resource)}`,
     detail: message,
     verb: 'Continue',

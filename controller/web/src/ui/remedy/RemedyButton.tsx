@@ -1,36 +1,24 @@
 import { Button } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
 import { ArrowRight } from 'lucide-react'
-import { api } from '@/api'
 import { useScreenName } from '@/app/location'
 import { can } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { useTenants } from '@/session/tenants'
-import { type Advice, remedyOf } from './remedies'
+import { type Command, remedyOf } from './remedies'
 import { requestDialog } from './request'
 
-/** Does in the browser what the csm command in a problem's text does. It opens a dialog, and never confirms one. */
-export function RemedyButton({
-  command,
-  text = '',
-  resource = '',
-  primary,
-}: {
-  command?: Advice
-  text?: string
-  resource?: string
-  primary?: boolean
-}) {
+/** Does in the browser what a remedy's command does. It opens a dialog, and never confirms one. */
+export function RemedyButton({ command, primary }: { command: Command | undefined; primary?: boolean }) {
   const user = useUser()
   const navigate = useNavigate()
   const here = useScreenName()
-  const remedy = remedyOf(command ?? text, resource, `tenants/${useTenants().current}`)
+  const remedy = remedyOf(command, `tenants/${useTenants().current}`)
   if (!remedy) return null
   const { label, operation, name, screen } = remedy
   if (!can(user, operation, name) || (screen === here && operation.method === 'GET')) return null
   async function follow() {
-    const search = operation === api.listInventory ? { scope: 'inventory' } : undefined
-    if (screen !== here) await navigate({ to: `/${screen}`, search })
+    if (screen !== here) await navigate({ to: `/${screen}` })
     if (operation.method !== 'GET') requestDialog(operation, name)
     // If an earlier step comes first, no dialog opens. The guide at the top names that step.
     scrollTo(0, 0)
