@@ -31,7 +31,7 @@ func (m Migrations) Waits(ctx context.Context) (out []health.Condition, err erro
 func (m Migration) wait(now time.Time) (health.Condition, bool) {
 	if m.State == Paused {
 		return migrationPaused.On(m.Cluster, "the %s is paused until an operator resumes it: %s", m.Title(), m.Note).From(m.StateTime).
-			Run("csm migration resume --reason ..."), true
+			Run("csm migration resume --reason ...").Via(health.OpenCluster), true
 	}
 
 	// The agents' own steps also follow a long, planned wait, and a restart that fails halts the migration. A window or a quiet

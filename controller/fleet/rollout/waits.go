@@ -95,10 +95,11 @@ func (r Rollout) wait(now time.Time) (health.Condition, bool) {
 
 	switch cluster, blocker := r.Spec.Cluster, r.Blocker(now); {
 	case r.State == Paused:
-		return rolloutPaused.On(cluster, "the rollout is paused until an operator resumes it: %s", r.Note).From(r.StateTime).Run(resume), true
+		return rolloutPaused.On(cluster, "the rollout is paused until an operator resumes it: %s", r.Note).From(r.StateTime).Run(resume).
+			Via(health.OpenCluster), true
 	case r.State == Halted:
 		return rolloutHalted.On(cluster, "the rollout has halted, and waits for an operator: %s", r.Note).From(r.StateTime).
-			Fix("correct the cause, then run {}", resume), true
+			Fix("correct the cause, then run {}", resume).Via(health.OpenCluster), true
 	case blocker != nil:
 		return blocker.Advise(rolloutBlocked.On(cluster, "the rollout waits for an operator: %s", blocker.Message).From(r.lastProgress()),
 			"csm rollout explain"), true
@@ -109,7 +110,7 @@ func (r Rollout) wait(now time.Time) (health.Condition, bool) {
 // Advise gives a condition the reason's remedy, followed by the command that explains the wait.
 func (r Reason) Advise(c health.Condition, explain string) health.Condition {
 	if r.Remedy == "" {
-		return c.Run(explain)
+		return c.Run(explain).Via(health.OpenCluster)
 	}
-	return c.Fix(r.Remedy+". For details, run {}", explain)
+	return c.Fix(r.Remedy+". For details, run {}", explain).Via(health.OpenCluster)
 }

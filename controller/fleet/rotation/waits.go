@@ -89,7 +89,7 @@ func dueTakeovers(ctx context.Context, q state.Querier, now time.Time) (out []he
 
 		if foreign > 0 {
 			out = append(out, takeoverDue.On(cluster, "the nodes trust CSM's CA; a security officer must start the take-over").
-				Run("csm cluster adopt "+shortName(cluster)))
+				Run("csm cluster adopt "+shortName(cluster)).Via(health.AdoptCluster))
 		}
 	}
 	return out, nil
@@ -131,10 +131,10 @@ func (r Rotation) wait(waves rollout.Rollout, now time.Time) (health.Condition, 
 
 	switch {
 	case r.State == "paused":
-		return report(rotationPaused, "is paused until an operator resumes it").Run(resume), true
+		return report(rotationPaused, "is paused until an operator resumes it").Run(resume).Via(health.OpenCluster), true
 	case r.State == "halted":
 		return report(rotationHalted, "has halted, and waits for an operator"+detailSuffix(waves.Note)).
-			Fix("correct the cause, then run {}", resume), true
+			Fix("correct the cause, then run {}", resume).Via(health.OpenCluster), true
 	case oldLinks >= 0 && r.Reasons[oldLinks].Obstacle != "":
 		x := r.Reasons[oldLinks]
 		if x.Obstacle == linksAgentAway && now.Sub(since) < nodehealth.MaxAgentAbsence { // agents reconnect after a controller's restart
@@ -145,7 +145,7 @@ func (r Rotation) wait(waves rollout.Rollout, now time.Time) (health.Condition, 
 		return health.Condition{}, false
 	case r.Phase == phases.Reissued && oldLinks < 0 && !slices.Contains(r.Relaxed, relaxByHand):
 		return report(retireDue, "has replaced all certificates, and waits for a security officer to finish it").
-			Run("csm rotation retire --dry-run"), true
+			Run("csm rotation retire --dry-run").Via(health.RetireRotation.On(r.Name)), true
 	}
 
 	blocker := r.blocker(waves, since, now)
@@ -155,7 +155,7 @@ func (r Rotation) wait(waves rollout.Rollout, now time.Time) (health.Condition, 
 
 	c := report(rotationBlocked, "waits for an operator: "+blocker.Message)
 	if blocker.Except == exceptUnseen {
-		return c.Fix(unknownClientsRemedy, waiveCommand(r.Phase, exceptUnseen)), true
+		return c.Fix(unknownClientsRemedy, waiveCommand(r.Phase, exceptUnseen)).Via(health.OpenCluster), true
 	}
 	return blocker.Advise(c, "csm rotation explain"), true
 }

@@ -46,7 +46,7 @@ func conditions(ctx context.Context, m migration.Migrations) (out []health.Condi
 	halted, err := m.Halted(ctx)
 	for _, x := range halted {
 		out = append(out, migrationHalted.On(x.Cluster, "the %s has halted: %s", x.Title(), x.Note).From(x.StateTime).
-			Fix("see {}", "csm migration status"))
+			Fix("see {}", "csm migration status").Via(health.OpenCluster))
 	}
 	return out, err
 }

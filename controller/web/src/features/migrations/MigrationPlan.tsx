@@ -1,7 +1,7 @@
 import { Text, Title } from '@mantine/core'
 import type { Schemas } from '@/api'
 import { count, groupBy, someOf } from '@/text/format'
-import { lastId } from '@/text/names'
+import { ancestor, lastId } from '@/text/names'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { FirstFew } from '@/ui/FirstFew'
 import { Fold } from '@/ui/Fold'
@@ -114,7 +114,7 @@ function AdoptFirst({ nodes }: { nodes: string[] }) {
   return (
     <Notice tone="warn" title={`The certificates of ${someOf(nodes.map(lastId))} are from another CA`}>
       <Text>CSM must adopt the cluster first, which needs no restart. This page then leads on to securing.</Text>
-      <RemedyButton command="csm cluster adopt" resource={nodes[0]} />
+      <RemedyButton command={{ operation: 'onboardCluster', resource: ancestor(nodes[0] ?? '', 'clusters') }} />
     </Notice>
   )
 }
