@@ -242,3 +242,21 @@ func TestNewFindingsMakeOneDigest(t *testing.T) {
 	digests(24*time.Hour, 2) // the exception has expired
 	digests(48*time.Hour, 2)
 }
+
+func TestAProblemNamesTheSameOperationInEachView(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.prints(0, quickAlerts)
+	a := u.w.Join(u.w.Cluster("prod_eu"), "n1")
+	a.Install()
+	a.Store.State = agentv1.InstallState_INSTALL_STATE_FAILED
+	a.Report()
+	u.settleAlerts()
+
+	want := `"operation":"renewNode","resource":"` + a.Node + `"`
+	for _, path := range []string{a.Node, "tenants/default/diagnosis", "tenants/default/alerts"} {
+		if got := strings.Join(strings.Fields(u.prints(0, "api GET /v1/"+path)), ""); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s in it", path, got, want)
+		}
+	}
+}
