@@ -1728,7 +1728,7 @@ components:
       properties:
         command:
           $ref: '#/components/schemas/RemedyCommand'
-          description: the command of the remedy; only in a list, and while the cause lasts
+          description: the command of the remedy; only in a list
         createTime:
           format: date-time
           type: string

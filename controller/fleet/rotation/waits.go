@@ -157,7 +157,11 @@ func (r Rotation) wait(waves rollout.Rollout, now time.Time) (health.Condition, 
 	c := report(rotationBlocked, "waits for an operator: "+blocker.Message)
 	if blocker.Except == exceptUnseen {
 		waive := "csm rotation " + r.Phase.ExceptionVerb() + " --except " + exceptUnseen + " --reason ..."
-		return c.Fix(cause.UnseenClientsAdvice+"{}", waive).Via(health.OpenCluster), true
+		action := health.OpenCluster
+		if r.Phase == phases.Reissued {
+			action = health.RetireRotation.On(r.Name)
+		}
+		return c.Fix(cause.UnseenClientsAdvice+"{}", waive).Via(action), true
 	}
 	return blocker.Advise(c, "csm rotation explain"), true
 }

@@ -256,7 +256,7 @@ type AgentView struct {
 }
 
 type Alert struct {
-	Command    *RemedyCommand `json:"command,omitzero"` // the command of the remedy; only in a list, and while the cause lasts
+	Command    *RemedyCommand `json:"command,omitzero"` // the command of the remedy; only in a list
 	CreateTime time.Time      `json:"createTime"`
 	Items      []string       `json:"items,omitzero"` // the certificates or nodes, worst first
 	Name       string         `json:"name"`

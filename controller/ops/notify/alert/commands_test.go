@@ -15,7 +15,9 @@ func TestAnAlertHasTheCommandOfTheConditionThatItQuotes(t *testing.T) {
 	open := Alert{Name: nameOf(kind, cluster), Type: kind, Resource: cluster, Remedy: on("n2").Remedy}
 	commandWith := func(nodes ...health.Condition) *health.RemedyCommand {
 		observe := func(context.Context) (health.Observation, error) { return health.Observation{Nodes: nodes}, nil }
-		return Commands(t.Context(), []Alert{open}, observe)[open.Name]
+		finder := NewCommandFinder(observe)
+		finder.Learn(t.Context(), []Alert{open})
+		return finder.CommandOf(open)
 	}
 
 	if got, want := commandWith(on("n1"), on("n2")), cluster+"/nodes/n2"; got == nil || got.Resource != want {
@@ -26,10 +28,29 @@ func TestAnAlertHasTheCommandOfTheConditionThatItQuotes(t *testing.T) {
 	}
 }
 
+func TestTheSystemIsObservedOnceForEachRemedy(t *testing.T) {
+	const cluster, kind = "tenants/a/clusters/prod", "gave-up"
+	c := health.KindOf(kind).On(cluster+"/nodes/n1", "it failed").Do("repair it")
+	observations := 0
+	finder := NewCommandFinder(func(context.Context) (health.Observation, error) {
+		observations++
+		return health.Observation{Nodes: []health.Condition{c}}, nil
+	})
+
+	for _, c.Remedy = range []string{"repair it", "repair it", "replace it"} {
+		finder.Learn(t.Context(), []Alert{{Name: nameOf(kind, cluster), Type: kind, Resource: cluster, Remedy: c.Remedy}})
+	}
+	if observations != 2 {
+		t.Errorf("got %d observations, want 2", observations)
+	}
+}
+
 func TestNothingIsObservedForTheCommandOfAnExpiry(t *testing.T) {
 	open := Alert{Name: "tenants/a/alerts/1", Type: ServedExpiry, Resource: "tenants/a/scans/dmz"}
 
-	if got := Commands(t.Context(), []Alert{open}, nil)[open.Name]; !got.Is(health.OpenScans) {
+	finder := NewCommandFinder(nil)
+	finder.Learn(t.Context(), []Alert{open})
+	if got := finder.CommandOf(open); !got.Is(health.OpenScans) {
 		t.Errorf("got the command %+v, want that of the scans", got)
 	}
 }

@@ -19,7 +19,7 @@ type Alert struct {
 	Resource   string                `json:"resource" example:"tenants/default/applications/orders"`
 	Summary    string                `json:"summary" example:"application default/orders: a certificate expires within 14d"`
 	Remedy     string                `json:"remedy,omitempty"`
-	Command    *health.RemedyCommand `json:"command,omitempty" doc:"the command of the remedy; only in a list, and while the cause lasts"`
+	Command    *health.RemedyCommand `json:"command,omitempty" doc:"the command of the remedy; only in a list"`
 	Items      []string              `json:"items,omitempty" doc:"the certificates or nodes, worst first"`
 	Silence    string                `json:"silence,omitempty" doc:"the silence that keeps it from people"`
 	CreateTime time.Time             `json:"createTime"`
@@ -65,10 +65,10 @@ func (s *api) listAlerts(ctx context.Context, in *struct{ rest.List }) (*rest.Pa
 	all = slices.DeleteFunc(all, func(a alert.Alert) bool { return !reach.Covers(a.Resource) })
 	name := func(a alert.Alert) string { return a.Name }
 
-	commands := alert.Commands(ctx, all, s.observe)
+	s.commands.Learn(ctx, all)
 	withCommand := func(a alert.Alert) Alert {
 		v := alertOf(a)
-		v.Command = commands[a.Name]
+		v.Command = s.commands.CommandOf(a)
 		return v
 	}
 	return rest.Paged(ctx, s.API, in.List, withCommand, func(token string) ([]alert.Alert, string, error) {

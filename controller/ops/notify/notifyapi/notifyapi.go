@@ -54,7 +54,7 @@ var permissions = rest.Permissions{
 type api struct {
 	*rest.API
 	notifier *notify.Notifier
-	observe  func(context.Context) (health.Observation, error)
+	commands *alert.CommandFinder
 }
 
 // Feature returns the routes, loops, conditions and metrics of notifications.
@@ -73,7 +73,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		Conditions: n.Conditions, Diagnose: expiry.Conditions,
 		Metrics: []feature.Metrics{metrics(n), alertMetrics(n)}, Jobs: []jobs.Kind{n.ReplayKind()},
 		Routes: func(a *rest.API) {
-			s := &api{a, n, d.Observe}
+			s := &api{a, n, alert.NewCommandFinder(d.Observe)}
 			for _, in := range scopes {
 				s.channelRoutes(in)
 				s.silenceRoutes(in)

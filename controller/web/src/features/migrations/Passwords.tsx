@@ -189,11 +189,7 @@ function usePlan(cluster: string, enabled: boolean) {
 }
 
 /** The browser makes the passwords, and the user saves them before the cluster gets them. CSM stores none. */
-export function Passwords({
-  migration: { name, cluster, secure, creator },
-}: {
-  migration: Schemas['Migration']
-}) {
+export function Passwords({ migration: { name, cluster, secure, creator } }: { migration: Schemas['Migration'] }) {
   const { actor, subject } = useUser()
   const needed = !!secure?.next?.includes('send-passwords')
   const again = !!secure?.rolesWritten
