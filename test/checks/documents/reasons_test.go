@@ -21,7 +21,7 @@ type source struct {
 }
 
 var (
-	written = regexp.MustCompile(`(?:Code:\s*|r\.Code, r\.Message = )"([a-z-]+[a-z])"`)
+	written = regexp.MustCompile(`(?:Code:\s*|r\.Code[\w., ]* = |[rR]eason\()"([a-z-]+[a-z])"`)
 	quoted  = regexp.MustCompile("`([a-z-]+)`")
 )
 
@@ -41,7 +41,7 @@ var tables = []table{
 	{"rollouts", "guides/rollouts.md", []string{"Code"}, []source{
 		{"fleet/rollout/*.go", "", written},
 		{"fleet/ring/members.go", "ring-", regexp.MustCompile(`Doubt\{"([a-z-]+)"`)},
-		{"fleet/ring/weigh.go", "", regexp.MustCompile(`(?:say\(|HealthReason\{\{)"([a-z-]+)"`)},
+		{"fleet/ring/weigh.go", "", regexp.MustCompile(`(?:say\(|HealthReason\{\{Code: )"([a-z-]+)"`)},
 	}, []string{rollout.Paused, rollout.Halted, rollout.Aborting, "ring-joining", "ring-leaving", "ring-moving"},
 		[]string{"replica-down"}, // the gates count it: they know how many may be down
 		25},
