@@ -25,7 +25,7 @@ var phaseNames = map[uint8]fleetphases.Phase{distribute: fleetphases.Distribute,
 func view(w world) rotation.View {
 	v := rotation.View{Phase: phaseNames[w.phase], Kind: rotation.Root, Rollout: rotation.Rollout{State: "done"}}
 	if w.late { // whom one of the two peers has not heard of yet
-		v.Doubts = append(v.Doubts, fleetring.Doubt{Message: "two peers differ about node 3"})
+		v.Doubts = append(v.Doubts, fleetring.Doubt{})
 	}
 	for i := range w.n {
 		switch {
