@@ -32,7 +32,7 @@ var (
 	OwnTLSFactory  = define("own-tls-factory", "loads its {port} certificates by a class of its own ({detail}), which may not take {name}",
 		"go to an authority with the algorithm of the present one")
 	NotCrossSigned = define("not-cross-signed", "{detail}",
-		"have `csm ca csr {name} --cross` signed, and install it; if no client needs it, run `csm ca cross-remove {others} --reason REASON`")
+		"have `csm ca csr {name} --cross` signed, and install it; if no client needs it, run `csm ca cross-remove {others} {except} --reason REASON`")
 	StoreShared  = define("store-shared", "{detail}", "{advice}")
 	AwaitsSigner = define("awaits-signer", "waits for a certificate from {name}", "see `csm ca orders {name}`")
 

@@ -9,9 +9,9 @@ const (
 var (
 	SystemFrozen       = define("system-frozen", "{detail}", "lift the freeze: `csm system unfreeze`")
 	SystemPaused       = define("system-paused", "an operator has paused it", "`csm rotation resume --system --reason ...`")
-	SystemCannotSign   = define("system-cannot-sign", "{detail}", "roll back and start again: `csm rotation rollback --system`")
+	SystemCannotSign   = define("system-cannot-sign", "{detail}", "roll back and start again: `csm rotation rollback --system --reason ...`")
 	SystemRotationRuns = define("system-rotation-runs", "the rotation {name} is under way",
-		"wait until it ends, or roll it back: `csm rotation rollback --system`")
+		"wait until it ends, or roll it back: `csm rotation rollback --system --reason ...`")
 	SystemAwaitsRetire = define("system-awaits-retire", "the old root stays trusted until you retire it",
 		"`csm rotation retire --system --plan HASH --reason ...`")
 )

@@ -170,5 +170,3 @@ func (c calendar) isOpen(t time.Time) bool {
 	}
 	return len(c.windows) == 0
 }
-
-func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }

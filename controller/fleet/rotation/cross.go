@@ -32,7 +32,7 @@ func judgeCross(served []authority.CrossCertificate, before string, w Wanted, no
 	if w.Emergency {
 		return nil, append(notes, loss)
 	}
-	why := cause.Cause{Code: cause.NotCrossSigned, Detail: loss, Name: to, Others: fmt.Sprintf("%s %.12s", from, resource.Last(old.Name))}
+	why := cause.Cause{Code: cause.NotCrossSigned, Detail: loss, Name: to, Others: from, Except: fmt.Sprintf("%.12s", resource.Last(old.Name))}
 	return []Reason{{Code: "not-cross-signed", Cause: why}}, notes
 }
 

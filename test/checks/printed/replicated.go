@@ -9,8 +9,7 @@ import (
 )
 
 // applyFiles have texts that Apply copies into refusals, plans or rows. The contract's record does not follow them there.
-var applyFiles = regexp.MustCompile(`/(rollout/gate|rotation/(gate|notes|seen)|systemca/(gate|plan)|migration/advance|` +
-	`freeze/expiry|state/finalize)\.go$`)
+var applyFiles = regexp.MustCompile(`/(rollout/gate|rotation/notes|systemca/plan|freeze/expiry|state/finalize)\.go$`)
 
 // refusalRemedies are in refusals of Apply. A state stores their wording until its audit events are in force.
 var refusalRemedies = []string{

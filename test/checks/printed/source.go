@@ -11,7 +11,8 @@ import (
 )
 
 var (
-	formatVerb   = regexp.MustCompile(`%[-+#0-9.*\[\]]*[a-z]`)
+	// formatVerb also matches a field of package cause, such as {node}.
+	formatVerb   = regexp.MustCompile(`%[-+#0-9.*\[\]]*[a-z]|\{[a-z]+\}`)
 	declaresHelp = regexp.MustCompile(`Flags\(\)\.\w+$|\.\w*VarP?$`)
 	// cryptoLabel separates the uses of a key.
 	cryptoLabel = regexp.MustCompile(`^csm [a-z ]+ v\d`)
