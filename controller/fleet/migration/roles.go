@@ -211,10 +211,13 @@ func decideRoles(in *state.Deciding, c *clusterv1.RecordMigrationRoles) (*result
 	}
 	in.Record(event)
 
+	if c.Superuser != "" { // the first one stays, or a request by another superuser would turn it into an application
+		s.Superuser = cmp.Or(s.superuser(), c.Superuser)
+	}
+
 	areFirst := !s.RolesWritten
 	s.RolesWritten, s.RolesFinished, r.Progress = true, s.RolesFinished || c.Finished, in.Now.UnixMilli()
 	s.Created, s.Covered = union(s.Created, c.Created, maxCreated), union(s.Covered, c.Covered, maxCovered)
-	s.Superuser = cmp.Or(c.Superuser, s.Superuser)
 
 	return r.advanceWith(in, func(f facts) error {
 		if f.hasLogins && areFirst { // earlier answers lack the new replicas, or the agents' login

@@ -113,7 +113,7 @@ type securing struct {
 	StoragePort string `json:",omitempty"`
 	// Created and Covered are as in RecordMigrationRoles.
 	Created, Covered []string
-	// Superuser is as in RecordMigrationRoles.
+	// Superuser is the first that a RecordMigrationRoles has named.
 	Superuser string `json:",omitempty"`
 	// Canaries lists the data centres whose watch on a canary has begun, and Cleared those where it has lasted the quiet period.
 	Canaries, Cleared []string

@@ -163,3 +163,20 @@ func TestARunListsTheStageOnAccessThatItsOperatorSkipped(t *testing.T) {
 		t.Errorf("got %+v, want a skipped stage without which the cluster is not secured", got)
 	}
 }
+
+func TestTheSuperuserOfARunNeverCountsAsAnApplication(t *testing.T) {
+	r := toSecure(t, 3, stock)
+	r.start()
+	r.answer()
+
+	byAnother := migration.RingLogins{Current: &migration.RingLogin{Role: "dba"}, Applications: []migration.RingLogin{{Role: "orders"}}}
+	r.must(r.SetLogins(t.Context(), r.name, byAnother, func(context.Context, migration.RoleWork) ([]string, error) { return nil, nil }, "ada"))
+
+	got := r.status().Secure
+	if got.Superuser != "admin" {
+		t.Errorf("got the superuser %q, want admin", got.Superuser)
+	}
+	if want := []string{"orders"}; !slices.Equal(got.Applications, want) {
+		t.Errorf("got the applications %q, want %q", got.Applications, want)
+	}
+}
