@@ -18,7 +18,7 @@ import (
 // clientHosts is how many client hosts are connected to each node of a simulated ring.
 const clientHosts = 200
 
-// A largeRing is one lifelike simulated ring with its own controller.
+// A largeRing is one lifelike simulated ring with its own controllers.
 type largeRing struct {
 	*crowd
 	ring    fleetsim.Ring
@@ -35,8 +35,12 @@ func (r *largeRing) post(ctx context.Context, path string, in, out any) error {
 	return r.p.API.Do(ctx, http.MethodPost, path, in, out)
 }
 
+// A ringShape says how large a ring is. clients counts the client hosts of each node.
+type ringShape struct{ nodes, clients, controllers int }
+
 // openRing starts a secured ring in three data centres with three racks each. The caller calls release, also after an error.
-func (b *bench) openRing(ctx context.Context, nodes, clients int) (r *largeRing, err error) {
+func (b *bench) openRing(ctx context.Context, shape ringShape) (r *largeRing, err error) {
+	nodes := shape.nodes
 	r = &largeRing{crowd: &crowd{b: b, agents: nodes}, release: func() {},
 		ring: fleetsim.Ring{Cluster: "large", First: 1, Nodes: nodes, Datacenters: 3, Racks: 3}}
 
@@ -46,7 +50,7 @@ func (b *bench) openRing(ctx context.Context, nodes, clients int) (r *largeRing,
 	}
 
 	var stopPlane func()
-	if r.p, stopPlane, err = b.plane(ctx, filepath.Base(dir), 1); err != nil {
+	if r.p, stopPlane, err = b.plane(ctx, filepath.Base(dir), shape.controllers); err != nil {
 		return r, errors.Join(err, os.RemoveAll(dir))
 	}
 	r.release = func() {
@@ -58,7 +62,7 @@ func (b *bench) openRing(ctx context.Context, nodes, clients int) (r *largeRing,
 	if err := b.authority(ctx, r.p); err != nil {
 		return r, err
 	}
-	if err := r.join(ctx, dir, clients); err != nil {
+	if err := r.join(ctx, dir, shape.clients); err != nil {
 		return r, fmt.Errorf("join %d nodes: %w", nodes, err)
 	}
 	return r, r.protect(ctx)

@@ -16,7 +16,7 @@ type part struct {
 }
 
 // onRequest are the parts that run only when -only names them.
-var onRequest = []string{"start", "large-ring", "securing", "large-fleet", "storm", "upgrade", "ledger"}
+var onRequest = []string{"start", "large-ring", "root", "securing", "large-fleet", "storm", "upgrade", "ledger"}
 
 func (b *bench) parts() []part {
 	return []part{
@@ -33,6 +33,7 @@ func (b *bench) parts() []part {
 		{"rotation", b.rotation},
 		{"links", b.closingLinks},
 		{"large-ring", b.compareRings},
+		{"root", b.rootCost},
 		{"migration", b.migration},
 		{"securing", b.securing},
 		{"handshake", b.handshakes},

@@ -34,7 +34,7 @@ func (b *bench) reads(ctx context.Context) error {
 		certificates = 3000
 	}
 
-	ring, err := b.openRing(ctx, 9, clientHosts)
+	ring, err := b.openRing(ctx, ringShape{nodes: 9, clients: clientHosts, controllers: 1})
 	defer ring.release()
 	if err != nil {
 		return err

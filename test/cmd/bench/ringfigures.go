@@ -27,7 +27,7 @@ func (b *bench) compareRings(ctx context.Context) error {
 
 	var small ringFigures
 	var withoutClients float64
-	err := b.withRing(ctx, nodes/10, 0, func(r *largeRing) (err error) {
+	err := b.withRing(ctx, ringShape{nodes: nodes / 10, controllers: 1}, func(r *largeRing) (err error) {
 		withoutClients, err = r.reportCost(ctx)
 		return err
 	})
@@ -35,7 +35,7 @@ func (b *bench) compareRings(ctx context.Context) error {
 		return err
 	}
 
-	err = b.withRing(ctx, nodes/10, clientHosts, func(r *largeRing) (err error) {
+	err = b.withRing(ctx, ringShape{nodes: nodes / 10, clients: clientHosts, controllers: 1}, func(r *largeRing) (err error) {
 		if small.report, err = r.reportCost(ctx); err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (b *bench) compareRings(ctx context.Context) error {
 	b.add(figure{Name: "a report with unchanged clients", Value: small.report, Unit: "ms", Peer: "without clients", PeerValue: num(withoutClients),
 		Goal: "< 1.2 x", Holds: yes(small.report < 1.2*withoutClients), Load: ringLoad(nodes / 10)})
 
-	return b.withRing(ctx, nodes, clientHosts, func(r *largeRing) error {
+	return b.withRing(ctx, ringShape{nodes: nodes, clients: clientHosts, controllers: 1}, func(r *largeRing) error {
 		if err := b.addRingCosts(ctx, r, small.costs); err != nil {
 			return err
 		}
@@ -63,15 +63,30 @@ func (b *bench) compareRings(ctx context.Context) error {
 	})
 }
 
-func (b *bench) withRing(ctx context.Context, nodes, clients int, use func(*largeRing) error) error {
-	r, err := b.openRing(ctx, nodes, clients)
+// rootCost measures only the routine rotation, but with three controllers, because each of them applies every command.
+func (b *bench) rootCost(ctx context.Context) error {
+	shape := ringShape{nodes: cmp.Or(b.agents, largeRingNodes), clients: clientHosts, controllers: 3}
+	return b.withRing(ctx, shape, func(r *largeRing) error {
+		cost, err := r.replaceRoot(ctx, false)
+		if err != nil {
+			return err
+		}
+
+		b.add(figure{Name: fmt.Sprintf("three controllers' processor time to replace the root of %d nodes", r.agents),
+			Value: cost.processor.Seconds(), Unit: "s", Load: ringLoad(r.agents)})
+		return nil
+	})
+}
+
+func (b *bench) withRing(ctx context.Context, shape ringShape, use func(*largeRing) error) error {
+	r, err := b.openRing(ctx, shape)
 	defer r.release()
 	if err == nil {
 		err = use(r)
 	}
 
 	if err != nil {
-		return fmt.Errorf("%d nodes: %w", nodes, err)
+		return fmt.Errorf("%d nodes: %w", shape.nodes, err)
 	}
 	return nil
 }
@@ -132,5 +147,5 @@ func (b *bench) addGrowth(name, unit string, goal, small, large float64, load st
 
 func ringLoad(nodes int) string {
 	return fmt.Sprintf("%d simulated nodes with %d client hosts and required protections, in three data centres with three racks each; "+
-		"a reload takes 3 s, no rest between waves; one controller", nodes, clientHosts)
+		"a reload takes 3 s, no rest between waves", nodes, clientHosts)
 }
