@@ -49,24 +49,38 @@ func (r *Rotations) Waits(ctx context.Context) ([]health.Condition, error) {
 		}
 
 		for _, x := range rows {
-			detailed, err := r.withDetails(ctx, q, x)
+			c, waits, err := r.waitOf(ctx, q, x, now)
 			if err != nil {
 				return nil, fmt.Errorf("read rotation %s: %w", x.name, err)
 			}
-
-			var waves rollout.Rollout
-			if detailed.Rollout != "" {
-				if waves, err = rollout.Explain(ctx, q, detailed.Rollout, now); err != nil {
-					return nil, fmt.Errorf("read the waves of %s: %w", x.name, err)
-				}
-			}
-
-			if c, waits := detailed.wait(waves, now); waits {
+			if waits {
 				out = append(out, c)
 			}
 		}
 		return out, nil
 	})
+}
+
+// waitOf runs every few seconds. While waves run and need no person, it leaves out the view, which has every client of every node.
+func (r *Rotations) waitOf(ctx context.Context, q state.Querier, x row, now time.Time) (c health.Condition, waits bool, err error) {
+	var waves rollout.Rollout
+	if x.hasWaves() {
+		if waves, err = rollout.Explain(ctx, q, x.rollout, now); err != nil {
+			return c, false, fmt.Errorf("read its waves: %w", err)
+		}
+	}
+
+	awaitsWaves := waves.State == rollout.Running && !x.paused && !x.isIdle() && x.phase != phases.Reissued
+	if awaitsWaves && waves.Blocker(now) == nil {
+		return c, false, nil
+	}
+
+	detailed, err := r.withDetails(ctx, q, x)
+	if err != nil {
+		return c, false, err
+	}
+	c, waits = detailed.wait(waves, now)
+	return c, waits, nil
 }
 
 // dueTakeovers covers the hand-over from an operator, who may onboard a cluster but not start its take-over.

@@ -50,6 +50,23 @@ func (s *Sources) Add(conditions, diagnose Source) {
 // Conditions returns the conditions that the status shows.
 func (s *Sources) Conditions(ctx context.Context) []Condition { return s.collect(ctx, s.local) }
 
+type forPeerKey struct{}
+
+// ConditionsForPeer is like Conditions, but skips each source that is SameEverywhere.
+func (s *Sources) ConditionsForPeer(ctx context.Context) []Condition {
+	return s.Conditions(context.WithValue(ctx, forPeerKey{}, true))
+}
+
+// SameEverywhere marks a costly source that another controller need not ask for, because its own copy of the state gives the same result.
+func SameEverywhere(source Source) Source {
+	return func(ctx context.Context) ([]Condition, error) {
+		if ctx.Value(forPeerKey{}) != nil {
+			return nil, nil
+		}
+		return source(ctx)
+	}
+}
+
 // diagnoseTimeout limits the checks that ask other controllers.
 const diagnoseTimeout = 10 * time.Second
 

@@ -49,3 +49,19 @@ func TestASourceThatPanicsHidesNoOther(t *testing.T) {
 		}
 	}
 }
+
+func TestAPeerIsNotSentWhatItKnowsItself(t *testing.T) {
+	source := func(kind string) Source {
+		return func(context.Context) ([]Condition, error) { return []Condition{{Type: kind}}, nil }
+	}
+	var s Sources
+	s.Add(source("own"), nil)
+	s.Add(SameEverywhere(source("replicated")), nil)
+
+	if got := s.Conditions(t.Context()); len(got) != 2 {
+		t.Errorf("conditions: got %v, want both", got)
+	}
+	if got := s.ConditionsForPeer(t.Context()); len(got) != 1 || got[0].Type != "own" {
+		t.Errorf("conditions for a peer: got %v, want only own", got)
+	}
+}

@@ -28,8 +28,9 @@ type service struct {
 // Feature returns the routes, conditions and metrics of protections.
 func Feature(env feature.Env, f *fleet.Fleet) feature.Feature {
 	s := service{env, f}
-	return feature.Feature{Permissions: permissions, Events: protection.Events, Routes: s.routes, Conditions: s.conditions,
-		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{lost, tested, ports}, Collect: s.collect}}}
+	return feature.Feature{Permissions: permissions, Events: protection.Events, Routes: s.routes,
+		Conditions: health.SameEverywhere(s.conditions),
+		Metrics:    []feature.Metrics{{Descs: []*prometheus.Desc{lost, tested, ports}, Collect: s.collect}}}
 }
 
 func (s service) conditions(ctx context.Context) (out []health.Condition, _ error) {

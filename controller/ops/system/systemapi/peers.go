@@ -30,7 +30,7 @@ type conditionService struct {
 func (s conditionService) ListOwnConditions(ctx context.Context, _ *clusterv1.ListOwnConditionsRequest) (
 	*clusterv1.ListOwnConditionsResponse, error,
 ) {
-	own := slices.DeleteFunc(s.d.Health.Conditions(ctx), func(c health.Condition) bool {
+	own := slices.DeleteFunc(s.d.Health.ConditionsForPeer(ctx), func(c health.Condition) bool {
 		return c.Resource != resource.Controller(s.d.Env.Controller) && c.Kind().Observer != health.Witness
 	})
 	encoded, err := json.Marshal(append(own, s.d.shareConditions()...))
