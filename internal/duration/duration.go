@@ -1,4 +1,4 @@
-// Package duration reads a length of time. Flags, configuration keys and REST fields all use its one notation.
+// Package duration reads and writes a length of time. Flags, configuration keys and REST fields all use its one notation.
 package duration
 
 import (

@@ -1,12 +1,13 @@
 package cli
 
 import (
-	"fmt"
 	"io"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/internal/duration"
 )
 
 var (
@@ -104,7 +105,7 @@ func (w *wording) word(before, word string) string {
 		return word
 	}
 	if d, err := time.ParseDuration(word); err == nil && goDuration.MatchString(word) {
-		return exactSpan(d)
+		return duration.Format(d)
 	}
 	if t, err := time.Parse(time.RFC3339, word); err == nil && w.zone != nil && !t.Equal(never) {
 		return t.In(w.zone).Format("2006-01-02 15:04:05 MST")
@@ -136,19 +137,4 @@ func (w *wording) view(v View) View {
 		v.Pairs[i][1] = w.rewrite(pair[0], pair[1])
 	}
 	return v
-}
-
-// exactSpan formats a duration as flags take it: "90d", "1h30m". Unlike Span it keeps every second, because it may be a limit.
-func exactSpan(d time.Duration) (text string) {
-	if d < time.Minute {
-		return d.Round(time.Millisecond).String()
-	}
-	left := int64(d.Round(time.Second) / time.Second)
-	for i, seconds := range []int64{86400, 3600, 60, 1} {
-		if left >= seconds && (i > 0 || d >= 48*time.Hour) {
-			text += fmt.Sprintf("%d%c", left/seconds, "dhms"[i])
-			left %= seconds
-		}
-	}
-	return text
 }
