@@ -173,7 +173,7 @@ func (c Connection) replicationCondition() health.Condition {
 	case !w.Secured && w.Joining:
 		return condition.Fix(w.Remedy, "csm db check").Via(health.OpenDatabase)
 	case !w.Secured:
-		return condition.Do(w.Remedy)
+		return condition.Do(w.Remedy).Offer("csm db check", health.OpenDatabase)
 	case !c.Status.MayReplicate:
 		return condition.Fix("{} corrects the replication, and lets CSM do so from then on; by hand: "+w.Remedy, secure).
 			Via(health.SecureCluster)

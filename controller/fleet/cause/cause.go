@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -46,6 +47,9 @@ type Cause struct {
 // them alone where it has none.
 type entry struct{ message, remedy string }
 
+// actions has the REST form of the first command in an entry's remedy.
+var actions = map[Code]health.Action{}
+
 var catalogue = map[Code]entry{}
 
 func define(code Code, message, remedy string) Code {
@@ -55,6 +59,11 @@ func define(code Code, message, remedy string) Code {
 
 	catalogue[code] = entry{message, remedy}
 	return code
+}
+
+func (c Code) via(a health.Action) Code {
+	actions[c] = a
+	return c
 }
 
 // Message says what stands in the way. A detail follows it, unless the entry has a place for one.
@@ -70,6 +79,36 @@ func (c Cause) Message() string {
 func (c Cause) Remedy(cluster string) string {
 	template := wrap(catalogue[c.Code].remedy, catalogue[c.Case].remedy, catalogue[c.WayOn].remedy)
 	return health.Qualify(cluster, strings.TrimPrefix(c.fill(template, cluster), ". "))
+}
+
+// Command returns the first command of the remedy with its operation and resource, or nil if the catalogue names no operation for it.
+func (c Cause) Command(cluster string) *health.RemedyCommand {
+	code := c.Code
+	for _, outer := range []Code{c.Case, c.WayOn} {
+		if remedy := catalogue[outer].remedy; remedy != "" && !strings.Contains(remedy, "{}") {
+			code = outer
+		}
+	}
+	action, found := actions[code]
+	if !found {
+		return nil
+	}
+
+	about := cluster
+	if resource.Segment(c.Node, "nodes") != "" {
+		about = c.Node
+	}
+	command := action.Command(about, c.fill(catalogue[code].firstCommand(), cluster))
+	if command.Operation == "" { // a member without an agent is no resource
+		return nil
+	}
+	return command
+}
+
+func (e entry) firstCommand() string {
+	_, rest, _ := strings.Cut(e.remedy, "`")
+	line, _, _ := strings.Cut(rest, "`")
+	return line
 }
 
 func wrap(template string, around ...string) string {
@@ -122,9 +161,9 @@ func (c Cause) field(name, cluster string) string {
 	case "of":
 		return strconv.Itoa(c.Of)
 	case "time":
-		return c.Time.UTC().Format(time.RFC3339)
-	case "minute":
-		return c.Time.UTC().Format("2006-01-02 15:04 UTC")
+		return duration.FormatTime(c.Time)
+	case "second":
+		return c.Time.UTC().Format(time.TimeOnly) + " UTC"
 	case "verb":
 		return c.Verb
 	case "except":

@@ -1,5 +1,7 @@
 package cause
 
+import "github.com/cassandra-security-manager/csm/controller/platform/health"
+
 const (
 	seeWhy     = "see `csm why {node}`"
 	startPeers = "start Cassandra and its agent on the nodes where `csm node list` shows them missing"
@@ -23,7 +25,7 @@ var (
 	Released        = define("released", "the cluster was released, so CSM changes nothing on its nodes", "")
 	NotOnboarded    = define("not-onboarded", "the cluster is not onboarded, so no agent changes a truststore that CSM did not write", "{advice}")
 	NothingToRotate = define("nothing-to-rotate", "every node already has a certificate from the newest issuer of this CA",
-		"first create the authority to move to: `csm ca create NEW --region REGION`")
+		"first create the authority to move to: `csm ca create NEW --region REGION`").via(health.CreateAuthority)
 	CannotSign = define("cannot-sign", "{detail}",
 		"if the CA only lacks an issuer, run `csm ca create-issuer NAME --region REGION`; otherwise use another CA")
 	VersionsDiffer = define("versions-differ", "{detail}", "{advice}")
@@ -41,7 +43,8 @@ var (
 	RootStays      = define("root-stays", "{}: the root stays, so the key of the old issuer is still trusted, and Cassandra reads no revocation list", "")
 	ForeignAnchors = define("foreign-anchors", "{}: the old CA's anchors are not CSM's, and stay in the truststores", "")
 
-	NoPeerCA         = define("no-peer-ca", "not every internode port of the cluster uses a peer CA", "give it one first: `csm cluster secure {cluster}`")
+	NoPeerCA = define("no-peer-ca", "not every internode port of the cluster uses a peer CA",
+		"give it one first: `csm cluster secure {cluster}`").via(health.SecureCluster)
 	PeerCALost       = define("peer-ca-lost", "the nodes trust a peer CA that the controllers do not have", "replace it first: `{advice}`")
 	MarkerImpossible = define("marker-impossible",
 		"an internode port asks for no certificate, and this take-over waits for a certificate that only the other CA can issue",
@@ -50,17 +53,18 @@ var (
 		"new connections to the nodes that already have a new certificate fail",
 		"look for SSLFactory errors in Cassandra's log there; correct them now, or run `csm rotation rollback --reason ...`")
 
-	NoMembers     = define("no-members", "no member of the ring is known", "let its nodes join: `csm cluster join-command`")
+	NoMembers     = define("no-members", "no member of the ring is known", "let its nodes join: `csm cluster join-command`").via(health.AddNodes)
 	RotationNeeds = define("rotation-needs-ring", "", startPeers+"; remove a member that is lost with `nodetool removenode`")
 )
 
 // The members of a ring in a rotation. Readers put the member's name before these messages.
 var (
 	NoAgent = define("no-agent", "is in the ring but has no agent, so CSM cannot check which CAs it trusts",
-		"let it join: `csm cluster join-command`, or remove it from the ring")
-	AgentPassive = define("agent-passive", "has an agent that is suspended, revoked or not in mode manage", seeWhy)
+		"let it join: `csm cluster join-command`, or remove it from the ring").via(health.AddNodes)
+	AgentPassive = define("agent-passive", "has an agent that is suspended, revoked or not in mode manage", seeWhy).via(health.OpenNode)
 	RevokedButUp = define("revoked-but-up", "is still up in the ring, and has no agent that could install the new CA",
-		"if the host is yours, run `csm node rejoin {node}`, or stop its Cassandra. To cut it off now, which costs the ring that replica: "+setAside)
+		"if the host is yours, run `csm node rejoin {node}`, or stop its Cassandra. To cut it off now, "+
+			"which costs the ring that replica: "+setAside).via(health.RejoinNode)
 	MemberObstacle = define("member-obstacle", "is blocked", "{advice}")
 
 	Down = define("down", "is down, so CSM cannot check which CAs it trusts",
@@ -76,8 +80,8 @@ var (
 	NoProber       = define("no-prober", "asks for client certificates, and no other node has TLS, so no agent can verify what it trusts",
 		"set require_client_auth: false in its cassandra.yaml, and restart it; `csm cluster secure` turns that on again")
 
-	NoStores         = define("no-stores", "has not reported its stores", seeWhy)
-	NeverJoined      = define("never-joined", "", "let it join: `csm cluster join-command`")
+	NoStores         = define("no-stores", "has not reported its stores", seeWhy).via(health.OpenNode)
+	NeverJoined      = define("never-joined", "", "let it join: `csm cluster join-command`").via(health.AddNodes)
 	StoreBehind      = define("store-behind", "has not installed this phase's files in store {store} yet", seeWhy)
 	StoreChanging    = define("store-changing", "has an unfinished change of store {store}", seeWhy)
 	LacksNewCA       = define("lacks-new-ca", "lacks the new CA in the truststore of store {store}", seeWhy)

@@ -1,5 +1,7 @@
 package cause
 
+import "github.com/cassandra-security-manager/csm/controller/platform/health"
+
 const (
 	secureCommand  = "`csm cluster secure {cluster}`"
 	startAgent     = "start its agent; if the host is lost, run `csm node remove {node} --reason ...`, or replace it"
@@ -38,16 +40,17 @@ var (
 
 // The nodes that a migration cannot use, and the cases in which it needs them.
 var (
-	NoNodes      = define("no-nodes", "no agent has joined the cluster", "see `csm cluster join-command`")
-	AgentLacking = define("agent-lacking", "the ring member {node} has no agent", "enrol it: `csm cluster join-command {cluster}/NODE --ip {node}`")
-	Unmatched    = define("unmatched", "the ring member {name} may be {id}, whose agent has not listed the ring",
+	NoNodes      = define("no-nodes", "no agent has joined the cluster", "see `csm cluster join-command`").via(health.AddNodes)
+	AgentLacking = define("agent-lacking", "the ring member {node} has no agent",
+		"enrol it: `csm cluster join-command {cluster}/NODE --ip {node}`").via(health.AddNodes)
+	Unmatched = define("unmatched", "the ring member {name} may be {id}, whose agent has not listed the ring",
 		"check the jmx settings in agent.yaml of {id}; its log has the cause")
 
 	NotManaged     = define("not-managed", "{id}", "run `csm-agent join --start --mode manage --allow edit,repair,restart` on the node")
 	Disconnected   = define("disconnected", "{id}", startAgent)
-	AgentHeld      = define("agent-held", "{id}", "see `csm node get {node}`")
+	AgentHeld      = define("agent-held", "{id}", "see `csm node get {node}`").via(health.OpenNode)
 	NodeProblem    = define("node-problem", "{id}", "{advice}")
-	YAMLUnread     = define("yaml-unread", "{id}: its agent cannot read cassandra.yaml", "see `csm node get {node}`")
+	YAMLUnread     = define("yaml-unread", "{id}: its agent cannot read cassandra.yaml", "see `csm node get {node}`").via(health.OpenNode)
 	NotRunning     = define("not-running", "{id}: Cassandra is not running", startCassandra)
 	NotSinceBackup = define("not-since-backup", "{id}: its agent has not connected since the restore", "wait for it, or restart csm-agent on the node")
 
@@ -69,12 +72,14 @@ var (
 	TooOldForLogins = define("too-old-for-logins", "{id}: logins by certificate need Cassandra {name} or later", "upgrade it, or use --goal mutual-tls")
 	NeedsPasswords  = define("needs-passwords", "{id}: logins by certificate start from {name}", "turn on passwords and create the roles first")
 
-	AuthorizerUnreported = define("authorizer-unreported", "{id}: its agent has not reported the authorizer", "see `csm node get {node}`")
-	AuthorizerUnknown    = define("authorizer-unknown", "{id}: its running authorizer is unknown", "restart the node")
-	NotAdopted           = define("not-adopted", "{id}: it has a certificate of another CA", "run `csm cluster adopt {cluster}` first")
-	OtherAuthenticator   = define("other-authenticator", "{id}: CSM cannot write the roles of {name}", skipRoles)
-	TooOldForRoles       = define("too-old-for-roles", "{id}: CSM writes roles only on Cassandra 4.1 or later", "upgrade it, or "+skipRoles)
-	NewerProtocolOnly    = define("newer-protocol-only", "{id}: it refuses version 4 of the CQL protocol, which CSM speaks",
+	AuthorizerUnreported = define("authorizer-unreported", "{id}: its agent has not reported the authorizer",
+		"see `csm node get {node}`").via(health.OpenNode)
+	AuthorizerUnknown = define("authorizer-unknown", "{id}: its running authorizer is unknown", "restart the node")
+	NotAdopted        = define("not-adopted", "{id}: it has a certificate of another CA",
+		"run `csm cluster adopt {cluster}` first").via(health.AdoptCluster)
+	OtherAuthenticator = define("other-authenticator", "{id}: CSM cannot write the roles of {name}", skipRoles)
+	TooOldForRoles     = define("too-old-for-roles", "{id}: CSM writes roles only on Cassandra 4.1 or later", "upgrade it, or "+skipRoles)
+	NewerProtocolOnly  = define("newer-protocol-only", "{id}: it refuses version 4 of the CQL protocol, which CSM speaks",
 		"set native_transport_allow_older_protocols: true in cassandra.yaml, and restart Cassandra")
 
 	LacksAddresses  = define("lacks-addresses", "{id}: its certificate would lack addresses from cassandra.yaml", "run `{advice}`")
@@ -110,7 +115,7 @@ var (
 	HintsPending = define("hints-pending", "{id} has yet to deliver its hints to {others}",
 		"the next rack restarts after this wait regardless. To give the hints more time, run `csm migration pause --reason ...`")
 	WouldWeaken = define("would-weaken", "with its present cassandra.yaml, {id} would restart without {others}",
-		"run `csm protection repair {cluster}`; if you mean it, see `csm protection lower --help`")
+		"run `csm protection repair {cluster}`; if you mean it, see `csm protection lower --help`").via(health.RepairProtections)
 	EditedDuringRun = define("edited-during-run", "", "undo the edit; if you mean it, abort this migration and plan again")
 )
 
@@ -168,7 +173,7 @@ var (
 	AvoidsCanary = define("avoids-canary", "client {client} avoids {id}, which asks for a login", givePassword)
 	SecondClient = define("second-client", "client {client} has {count} connections without a login and only {of} to {id}, "+
 		"so a second program at that address may have no password", givePassword)
-	WrongPassword = define("wrong-password", "client {client} has sent {id} a wrong password{detail}, last at {minute}",
+	WrongPassword = define("wrong-password", "client {client} has sent {id} a wrong password{detail}, last at {time}",
 		"correct its password and restart it; the wait ends one quiet period after its last failure")
 	UsesDefaultRole      = define("uses-default-role", "client {client} logs in with the role that is to be retired", "give it a role of its own (--app)")
 	AgentUsesDefaultRole = define("agent-uses-default-role", "the agent of {id} logs in as cassandra",

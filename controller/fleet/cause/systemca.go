@@ -1,5 +1,7 @@
 package cause
 
+import "github.com/cassandra-security-manager/csm/controller/platform/health"
+
 const (
 	readItsLog    = "wait; if this lasts, read its log"
 	exceptCommand = "{}; or continue without it: `csm rotation {verb} --system --except {except} --reason ...`"
@@ -7,7 +9,7 @@ const (
 
 // The state of a rotation of the system CA.
 var (
-	SystemFrozen       = define("system-frozen", "{detail}", "lift the freeze: `csm system unfreeze`")
+	SystemFrozen       = define("system-frozen", "{detail}", "lift the freeze: `csm system unfreeze`").via(health.Unfreeze)
 	SystemPaused       = define("system-paused", "an operator has paused it", "`csm rotation resume --system --reason ...`")
 	SystemCannotSign   = define("system-cannot-sign", "{detail}", "roll back and start again: `csm rotation rollback --system --reason ...`")
 	SystemRotationRuns = define("system-rotation-runs", "the rotation {name} is under way",

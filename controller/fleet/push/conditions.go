@@ -26,6 +26,7 @@ var pushFailed = health.Define(health.Kind{Type: "push-failed", Scope: health.No
 
 func (t Target) condition(now time.Time) (health.Condition, bool) {
 	c := pushFailed.On(t.Node, "the last push to %s failed: %s", resource.Short(t.Node), t.Message).Do(t.Remedy).
+		Offer("csm node push run "+resource.Last(t.Node), health.RunPush).
 		WorstIf(!t.LastSuccess.IsZero() && now.Sub(t.LastSuccess) > 3*checkEvery)
 	return c, t.Failures > 0 && !t.Connected() && !t.dormant && t.AgentState != record.Revoked
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
 // Reason is one thing that a rollout, a rotation or a migration waits for. Engines return it without words.
@@ -15,9 +16,10 @@ type Reason struct {
 	Node  string      `json:"node,omitempty"`
 	Cause cause.Cause `json:"cause,omitzero" doc:"message and remedy as codes with fields"`
 
-	// Message and Remedy are empty until a reader calls Worded.
-	Message string `json:"message"`
-	Remedy  string `json:"remedy,omitempty"`
+	// Message, Remedy and Command are empty until a reader calls Worded.
+	Message string                `json:"message"`
+	Remedy  string                `json:"remedy,omitempty"`
+	Command *health.RemedyCommand `json:"command,omitempty" doc:"the command of the remedy, if an operation carries it out"`
 
 	Obstacle    string `json:"obstacle,omitempty" doc:"set when only an operator can end it: the code of the node's obstacle"`
 	NeedsPerson bool   `json:"needsPerson,omitempty" doc:"a migration's wait that never ends by itself"`
@@ -38,7 +40,7 @@ func NodeReason(code, node string, why cause.Cause) Reason {
 func Worded(cluster string, reasons []Reason) []Reason {
 	out := slices.Clone(reasons)
 	for i, r := range out {
-		out[i].Message, out[i].Remedy = r.Cause.Message(), r.Cause.Remedy(cluster)
+		out[i].Message, out[i].Remedy, out[i].Command = r.Cause.Message(), r.Cause.Remedy(cluster), r.Cause.Command(cluster)
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
@@ -71,19 +72,18 @@ func (e eviction) isUrgent() bool {
 }
 
 // whyNotNow returns why no automatic rotation starts now, or nil. It is pure.
-func (e eviction) whyNotNow() *Reason {
-	byHand := "to replace the peer CA now: `" + peers.ReplaceCommand(e.cluster) + " --emergency`"
+func (e eviction) whyNotNow() *cause.Cause {
 	switch next := e.lastStart.Add(evictEvery); {
 	case e.isRunning():
-		return &Reason{Message: "after the rotation " + shortName(e.newest.name), Remedy: "`csm rotation explain` shows what that one waits for"}
+		return &cause.Cause{Code: cause.EvictsAfterRotation, Name: shortName(e.newest.name)}
 	case e.renewal != "":
-		return &Reason{Message: "after the rollout " + e.renewal, Remedy: "wait for it, or end it: `csm rollout abort --reason ...`"}
+		return &cause.Cause{Code: cause.EvictsAfterRollout, Name: e.renewal}
 	case e.isUrgent():
 		return nil
 	case e.isMigrating:
-		return &Reason{Message: "after the running migration", Remedy: "wait for it; " + byHand}
+		return &cause.Cause{Code: cause.EvictsAfterMigration}
 	case e.now.Before(next):
-		return &Reason{Message: "at " + next.UTC().Format(time.RFC3339) + ", a day after the last time", Remedy: "wait; " + byHand}
+		return &cause.Cause{Code: cause.EvictsAfterADay, Time: next}
 	}
 	return nil
 }
@@ -197,7 +197,7 @@ func (x *Evictor) advance(ctx context.Context, e eviction) error {
 		return r.propose(ctx, e.cluster, evictorActor, "", &clusterv1.StopEviction{Name: e.newest.name})
 	case isOurs && e.hasTheft() && e.newest.bake > 0:
 		return r.propose(ctx, e.cluster, evictorActor, c.Reason, c)
-	case !e.isManaged, e.whyNotNow() != nil, x.recentFailure(e) != "":
+	case !e.isManaged, e.whyNotNow() != nil, x.recentFailure(e) != nil:
 		return nil
 	}
 
@@ -219,11 +219,11 @@ func (r *Rotations) planEviction(ctx context.Context, q state.Querier, e evictio
 	return p, err
 }
 
-// recentFailure says why the last start has failed, or returns "" if it is time to try again.
-func (x *Evictor) recentFailure(e eviction) string {
+// recentFailure returns why the last start has failed, or nil if it is time to try again.
+func (x *Evictor) recentFailure(e eviction) error {
 	stored, _ := x.failures.Load(e.cluster)
 	if f, found := stored.(startFailure); found && e.now.Sub(f.time) < evictAgainAfter {
-		return f.err.Error()
+		return f.err
 	}
-	return ""
+	return nil
 }

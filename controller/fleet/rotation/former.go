@@ -1,11 +1,13 @@
 package rotation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -63,7 +65,7 @@ func (e eviction) condition(progress Reason) health.Condition {
 
 	first := slices.MinFunc(former, func(a, b peers.FormerPeer) int { return a.Since.Compare(b.Since) })
 	c := kind.On(e.cluster, "%s%s; %s", access, listFormer(former), progress.Message).From(first.Since).Do(progress.Remedy)
-	c.Affected = len(former)
+	c.Command, c.Affected = progress.Command, len(former)
 	return c
 }
 
@@ -71,37 +73,41 @@ func (e eviction) condition(progress Reason) health.Condition {
 func (x *Evictor) explain(ctx context.Context, q state.Querier, e eviction) (Reason, error) {
 	if e.isRunning() && (e.newest.isAutomatic() || e.newest.emergency) {
 		r, err := x.Rotations.withDetails(ctx, q, e.newest)
-		return explainRunning(r), err
+		return e.worded(cause.Cause{Code: cause.EvictionRuns, State: string(r.Phase)}, fromMainWait(r.Reasons)...), err
 	}
 	if wait := e.whyNotNow(); wait != nil {
-		return Reason{Message: "CSM replaces the peer CA " + wait.Message, Remedy: wait.Remedy}, nil
+		return e.worded(*wait), nil
 	}
-	if cause := x.recentFailure(e); cause != "" {
-		return Reason{Message: "CSM cannot create the next peer CA: " + cause, Remedy: "correct the cause; CSM tries again every minute"}, nil
+	if failure := x.recentFailure(e); failure != nil {
+		return e.worded(cause.Cause{Code: cause.EvictionFailed, Detail: failure.Error()}), nil
 	}
 
 	p, err := x.Rotations.planEviction(ctx, q, e)
-	if blockers := rollout.Worded(e.cluster, p.Blockers); len(blockers) > 0 {
-		return Reason{Message: "CSM cannot replace the peer CA: " + sentence(blockers[0]), Remedy: blockers[0].Remedy}, err
+	if len(p.Blockers) > 0 {
+		return e.worded(cause.Cause{Code: cause.EvictionBlocked}, rollout.Worded(e.cluster, p.Blockers)...), err
 	}
-	return Reason{Message: "CSM is about to replace the peer CA", Remedy: "wait; after a restore, run `csm backup resume`"}, err
+	return e.worded(cause.Cause{Code: cause.EvictionDue}), err
 }
 
-// explainRunning prefers a member that holds everything up to the waves that wait for it.
-func explainRunning(r Rotation) Reason {
-	out := Reason{Message: "CSM is replacing the peer CA (phase " + string(r.Phase) + ")", Remedy: "follow it with `csm rotation status`"}
+// fromMainWait skips to a member that holds everything up, because the waves only wait for it.
+func fromMainWait(reasons []Reason) []Reason {
+	at := slices.IndexFunc(reasons, func(x Reason) bool { return slices.Contains([]string{"frozen", "enrolled", "up", "settled"}, x.Code) })
+	return reasons[max(at, 0):]
+}
 
-	at := slices.IndexFunc(r.Reasons, func(x Reason) bool { return slices.Contains([]string{"frozen", "enrolled", "up", "settled"}, x.Code) })
-	if at = max(at, 0); at < len(r.Reasons) {
-		out.Message, out.Remedy = out.Message+": "+sentence(r.Reasons[at]), r.Reasons[at].Remedy
+// worded words a cause of the eviction. The first of the rotation's waits, if it has any, gives the detail and the remedy.
+func (e eviction) worded(why cause.Cause, waits ...Reason) Reason {
+	remedy, command := why.Remedy(e.cluster), why.Command(e.cluster)
+	if len(waits) > 0 {
+		why.Detail, remedy, command = sentence(waits[0]), waits[0].Remedy, cmp.Or(waits[0].Command, command)
 	}
-	return out
+	return Reason{Cause: why, Message: why.Message(), Remedy: remedy, Command: command}
 }
 
 func sentence(r Reason) string { return strings.TrimSpace(r.Node + " " + r.Message) }
 
 // DescribeEnd says, for a plan, how a node loses its place among the peers if its access ends now.
-func (r *Rotations) DescribeEnd(ctx context.Context, node string, incarnation uint64, cause removal.Cause) ([]string, error) {
+func (r *Rotations) DescribeEnd(ctx context.Context, node string, incarnation uint64, why removal.Cause) ([]string, error) {
 	cluster, now := resource.Parent(node), r.clock.Now()
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) ([]string, error) {
 		hasPeerCA, err := peers.HasStores(ctx, q, cluster)
@@ -112,7 +118,7 @@ func (r *Rotations) DescribeEnd(ctx context.Context, node string, incarnation ui
 			return []string{"the cluster has no peer CA, so Cassandra accepts the node's certificates until they expire or you rotate to a new root"}, nil
 		}
 
-		e, err := readEviction(ctx, q, cluster, []removal.End{{Node: node, Incarnation: incarnation, Cause: cause, Time: now}}, now)
+		e, err := readEviction(ctx, q, cluster, []removal.End{{Node: node, Incarnation: incarnation, Cause: why, Time: now}}, now)
 		if err != nil || len(e.former) == 0 {
 			return nil, err
 		}
@@ -128,13 +134,10 @@ func (r *Rotations) DescribeEnd(ctx context.Context, node string, incarnation ui
 
 // describe is pure.
 func (e eviction) describe(id string, isServing bool) []string {
-	when := "now"
-	if wait := e.whyNotNow(); wait != nil {
-		when = wait.Message
-	}
+	when := cmp.Or(e.whyNotNow(), &cause.Cause{Code: cause.EvictsNow})
 
 	lines := []string{
-		"CSM replaces the peer CA " + when + ", and then closes the connections of non-members; no query or stream fails",
+		when.Message() + ", and then closes the connections of non-members; no query or stream fails",
 		"until then the internode port accepts the old key; the rotation waits for streams, freezes and other nodes that are down"}
 	if isServing {
 		lines = append(lines, "the ring sees "+id+" up, so the rotation also waits until it has joined again, stopped or left")

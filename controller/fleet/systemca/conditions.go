@@ -45,6 +45,8 @@ func (r *Rotations) Conditions(ctx context.Context) (out []health.Condition, err
 		return out, err
 	}
 	first := rotation.Reasons[0]
-	return append(out, systemRotationWaits.On(authority.SystemName, "the rotation of the system CA waits: %s",
-		strings.TrimSpace(first.Node+" "+first.Message)).From(waitsSince).Do(first.Remedy)), nil
+	waits := systemRotationWaits.On(authority.SystemName, "the rotation of the system CA waits: %s",
+		strings.TrimSpace(first.Node+" "+first.Message)).From(waitsSince).Do(first.Remedy)
+	waits.Command = first.Command
+	return append(out, waits), nil
 }

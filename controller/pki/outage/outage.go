@@ -208,7 +208,8 @@ func (w *Watch) Conditions() (out []health.Condition) {
 
 	for _, ca := range slices.Sorted(maps.Keys(down)) {
 		f := down[ca]
-		out = append(out, signingFails.On(ca, "the CA %s signs no certificates: %s", resource.Last(ca), f.cause.Message).Do(f.cause.Remedy))
+		out = append(out, signingFails.On(ca, "the CA %s signs no certificates: %s", resource.Last(ca), f.cause.Message).Do(f.cause.Remedy).
+			Offer("csm ca get "+resource.Last(ca), health.OpenAuthority))
 	}
 	return out
 }

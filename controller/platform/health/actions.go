@@ -42,6 +42,7 @@ var (
 	RepairProtections = action("repairProtections", onCluster)
 	ResumeNode        = action("resumeNode", onNode)
 	RetireRotation    = action("retireRotation", onRotation)
+	RunPush           = action("runPush", onCluster)
 	SecureCluster     = action("secureMigration", onCluster)
 	SetNodeNames      = action("setNodeNames", onNode)
 	SetUpBackups      = action("updateBackupSettings", onSystem)

@@ -103,3 +103,9 @@ func (c Condition) Do(text string) Condition {
 	c.Remedy, c.Command = Qualify(c.Resource, text), nil
 	return c
 }
+
+// Offer adds a command to the remedy of Do, and leaves its text alone. Use it if one operation fits, whatever that text says.
+func (c Condition) Offer(line string, a Action) Condition {
+	c.Command = a.Command(c.Resource, line)
+	return c
+}

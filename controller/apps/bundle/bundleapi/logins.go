@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -42,7 +43,7 @@ func oldVersionInUse(b Bundle, now time.Time) (c health.Condition, found bool) {
 		}
 		id := resource.Last(b.Name)
 		c = bundleOldVersionInUse.On(b.Name, "version %d of the bundle %s is still in use, and ends with its sessions at %s",
-			v.Number, id, v.ExpireTime.UTC().Format(time.RFC3339)).
+			v.Number, id, duration.FormatTime(v.ExpireTime)).
 			Fix(fmt.Sprintf("its owner %s restarts the application with version %d; {} shows the last use", b.Owner, b.Version),
 				"csm bundle get "+id).Via(health.OpenBundle)
 		return c.From(since).WorstIf(v.ExpireTime.Sub(now) < overlap/3), true
@@ -77,7 +78,8 @@ func loginConditions(b Bundle, ring database.Status) []health.Condition {
 		}
 		if i := slices.IndexFunc(ring.Mismatches, func(m database.Mismatch) bool { return m.Role == v.Role }); i >= 0 {
 			m := ring.Mismatches[i]
-			return []health.Condition{bundleDiffers.On(b.Name, "%s %s", which, m.Message).Do(health.Qualify(b.Cluster, m.Remedy))}
+			return []health.Condition{bundleDiffers.On(b.Name, "%s %s", which, m.Message).Do(health.Qualify(b.Cluster, m.Remedy)).
+				Offer("csm bundle get "+resource.Last(b.Name), health.OpenBundle)}
 		}
 	}
 	return nil

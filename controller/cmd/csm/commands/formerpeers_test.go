@@ -128,6 +128,15 @@ func (r *evictingRing) wantDoctor(parts ...string) {
 	r.wantText(r.run("doctor", "-o", "wide").out, parts...)
 }
 
+// wantOperation checks the button of the condition former-peer.
+func (r *evictingRing) wantOperation(want string) {
+	r.t.Helper()
+	f, _ := r.findingOfType(r.w.Client(&r.w.Ada), "former-peer")
+	if f.Command == nil || f.Command.Operation != want {
+		r.t.Errorf("got the command %+v, want the operation %s", f.Command, want)
+	}
+}
+
 func (r *evictingRing) epoch() string {
 	epoch, err := state.Read(r.t.Context(), r.w.Log.Store, func(ctx context.Context, q state.Querier) (string, error) {
 		return removal.Epoch(ctx, q, r.cluster)
@@ -161,6 +170,7 @@ func TestARemovedNodeIsShutOutAndTheNextOneWaitsForADay(t *testing.T) {
 	r.stepUntil("retire")
 	r.prints(3, "rotation plan -c prod --internode", "CSM started it to shut out n4 (removed)")
 	r.wantFormer("n4 removed")
+	r.wantOperation("getCluster")
 	r.stepUntil("done")
 	r.wantRefused(gone.signer)
 	r.wantFormer("")
@@ -174,6 +184,7 @@ func TestARemovedNodeIsShutOutAndTheNextOneWaitsForADay(t *testing.T) {
 	r.steps(3)
 	r.wantRotations(1)
 	r.wantDoctor("n3 (removed)", "a day after the last time")
+	r.wantOperation("startRotation")
 
 	r.w.Pass(24 * time.Hour)
 	r.stepUntil("reissue")

@@ -57,7 +57,8 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 		}
 		own = append(own, c)
 	} else if f := d.Backups.Shortfall(); f != nil {
-		own = append(own, backupUnusable.On(resource.Controller(d.Env.Controller), "%s", f.Message).Do(f.Remedy))
+		own = append(own, backupUnusable.On(resource.Controller(d.Env.Controller), "%s", f.Message).Do(f.Remedy).
+			Offer("csm backup list", health.OpenBackups))
 	}
 	var newest backup.Backup
 	if i := slices.IndexFunc(all, func(k backup.Backup) bool { return k.Usable() || k.Lost() }); i >= 0 {

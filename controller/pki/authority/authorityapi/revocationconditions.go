@@ -45,17 +45,17 @@ func revocationConditions(ends []revocation.End, now time.Time) (out []health.Co
 			continue
 		}
 
+		issuer := resource.Last(e.Authority) + "/" + resource.Last(e.Issuer)
 		c := kind.On(e.Issuer, "this controller has no valid %s of %s: clients that check revocation refuse its certificates",
-			what, e.Issuer).WorstIf(late(e.Lists, expiresSoon))
+			what, issuer).WorstIf(late(e.Lists, expiresSoon))
 		if now.Before(due.At) {
-			c.Message = fmt.Sprintf("the %s of %s could not be renewed by this controller and ends in %s", what, e.Issuer,
+			c.Message = fmt.Sprintf("the %s of %s could not be renewed by this controller and ends in %s", what, issuer,
 				cli.Span(due.At.Sub(now)))
 		}
-		c = c.Fix("make the issuer's key reachable (`csm key hsm list`), then run {}",
-			"csm ca crl "+resource.Last(e.Authority)+"/"+resource.Last(e.Issuer))
+		c = c.Fix("make the issuer's key reachable (`csm key hsm list`), then run {}", "csm ca crl "+issuer).Via(health.OpenAuthority)
 		if e.Refusal != nil {
 			cause := fault.From(e.Refusal)
-			c = c.Do(cause.Remedy)
+			c = c.Do(cause.Remedy).Offer("csm ca get "+resource.Last(e.Authority), health.OpenAuthority)
 			c.Message += " (" + cause.Message + ")"
 		}
 		out = append(out, c)

@@ -134,7 +134,7 @@ function plaintextRemedy(cause?: Schemas['Cause']) {
 /** What the migration waits for. Plaintext clients have a table, so they share one finding. */
 function findingsOf({ awaits, quietSeconds, creator }: Migration): Finding[] {
   const clients = (awaits ?? []).filter(({ code }) => code === 'plaintext-client').length
-  return (awaits ?? []).map(({ code, cause, message, remedy, until }) => {
+  return (awaits ?? []).map(({ code, cause, message, remedy, command, until }) => {
     if (code === 'plaintext-client') {
       return {
         severity: 'warning',
@@ -149,7 +149,7 @@ function findingsOf({ awaits, quietSeconds, creator }: Migration): Finding[] {
       return { message: `watching the clients for ${duration(1000 * quietSeconds)}, until ${exactTime(until)}${gap}` }
     }
     // A reason with a remedy needs an operator. The others end by themselves.
-    return { message, remedy, severity: code === 'halted' ? 'error' : remedy && 'warning' }
+    return { message, remedy, command, severity: code === 'halted' ? 'error' : remedy && 'warning' }
   })
 }
 

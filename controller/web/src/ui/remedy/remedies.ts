@@ -58,6 +58,7 @@ const buttons: Partial<Record<OperationId, Button>> = {
   repairProtections: [api.repairProtections, 'Repair the files'],
   resumeNode: [api.resumeNode, 'Resume the node'],
   retireRotation: [api.retireRotation, 'Retire the old CA', clusterOfDomain],
+  runPush: [api.runPush, 'Push now', (cluster) => `${cluster}/pushTargets`],
   secureMigration: [api.secureMigration, 'Secure the cluster'],
   setNodeNames: [api.setNodeNames, 'Edit its names'],
   setUpDatabase: [api.setUpDatabase, 'Connect the database', database],
