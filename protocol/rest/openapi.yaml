@@ -2910,6 +2910,11 @@ components:
     AuthorityUse:
       additionalProperties: false
       properties:
+        case:
+          description: 'for a cluster: rotation while one runs, or cql-ca if it was chosen for the CQL ports'
+          examples:
+            - rotation
+          type: string
         command:
           $ref: '#/components/schemas/RemedyCommand'
           description: the command of the remedy, if it has one
@@ -3329,6 +3334,13 @@ components:
         noAccess:
           description: it can log in, but each of its roles is dropped or has no permission
           type: boolean
+        notes:
+          description: those of the warnings that need no action
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         owner:
           examples:
             - user:alice
@@ -14695,6 +14707,11 @@ components:
     Problem:
       additionalProperties: false
       properties:
+        case:
+          description: tells apart the situations of one reason; a release may add some
+          examples:
+            - keyspace-closed
+          type: string
         code:
           description: class of the fault; the exit code of csm follows from it
           type: string
@@ -15349,6 +15366,9 @@ components:
           description: message and remedy as codes with fields
         code:
           type: string
+        command:
+          $ref: '#/components/schemas/RemedyCommand'
+          description: the command of the remedy, if an operation carries it out
         except:
           description: the exception that ends this wait; unseen stands for an unknown number of clients
           type: string

@@ -63,6 +63,7 @@ type Error struct {
 	// RetryAfter is how long to wait before a retry; zero if unknown.
 	RetryAfter time.Duration
 	cause      error
+	situation  string
 }
 
 // New builds a fault; reason is a stable kebab-case word.
@@ -89,6 +90,16 @@ func (e *Error) Do(format string, args ...any) *Error {
 	e.Remedy = fmt.Sprintf(format, args...)
 	return e
 }
+
+// InCase names the situation if a released reason covers several, and returns the same fault. The word reaches REST clients, but
+// does not pass through the raft log or gRPC.
+func (e *Error) InCase(word string) *Error {
+	e.situation = word
+	return e
+}
+
+// Case returns the word of InCase, or "".
+func (e *Error) Case() string { return e.situation }
 
 // After sets RetryAfter and returns the same fault.
 func (e *Error) After(d time.Duration) *Error {

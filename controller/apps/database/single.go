@@ -115,8 +115,9 @@ func (s *Service) checkRole(ctx context.Context, cluster string, spec roles.Spec
 	}
 	diff := roles.Diff(actual, []roles.Role{want}, nil)
 	if len(diff.ClosedKeyspaces) > 0 {
-		return want, fault.From(refusal(diff.Problems)).Do("run `csm db connect -c %s --keyspace '%s' -T %s`, and try again",
-			resource.Last(cluster), diff.ClosedKeyspaces[0], resource.Segment(cluster, "tenants"))
+		return want, fault.From(refusal(diff.Problems)).InCase("keyspace-closed").
+			Do("run `csm db connect -c %s --keyspace '%s' -T %s`, and try again",
+				resource.Last(cluster), diff.ClosedKeyspaces[0], resource.Segment(cluster, "tenants"))
 	}
 	return want, refusal(diff.Problems)
 }

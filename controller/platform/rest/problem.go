@@ -27,6 +27,7 @@ type Problem struct {
 	Instance  string              `json:"instance,omitempty" doc:"path of the request"`
 	Code      string              `json:"code" doc:"class of the fault; the exit code of csm follows from it"`
 	Reason    string              `json:"reason" doc:"stable word for machines, kebab-case"`
+	Case      string              `json:"case,omitempty" example:"keyspace-closed" doc:"tells apart the situations of one reason; a release may add some"`
 	Remedy    string              `json:"remedy,omitempty" doc:"what to do next"`
 	RequestID string              `json:"requestId,omitempty"`
 	TraceID   string              `json:"traceId,omitempty" doc:"ID of the request's trace, if it was recorded"`
@@ -57,7 +58,7 @@ func (p *Problem) GetHeaders() http.Header {
 func problemOf(ctx context.Context, err error) *Problem {
 	f := fault.From(err)
 	p := &Problem{Type: "urn:csm:problem:" + f.Reason, Status: f.Code.HTTPStatus(), Detail: f.Message, Code: f.Code.String(),
-		Reason: f.Reason, Remedy: f.Remedy}
+		Reason: f.Reason, Case: f.Case(), Remedy: f.Remedy}
 	if f.Code == fault.Internal && f.Reason == "internal" {
 		p.Detail = "the controller failed to answer"
 		p.Remedy = "look for the request id in the controller's log"

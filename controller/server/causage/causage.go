@@ -24,21 +24,21 @@ type use = uses.AuthorityUse
 
 // references are the resources that name an authority. Each query takes its full name, and returns those of the resources.
 var references = []struct {
-	kind, permission, remedy string
-	action                   health.Action
-	query                    string
+	kind, situation, permission, remedy string
+	action                              health.Action
+	query                               string
 }{
-	{"cluster", "cluster:get", "csm rotation plan -c ID --to NEW", health.StartRotation, `SELECT name FROM clusters c WHERE authority = ?1
+	{"cluster", "", "cluster:get", "csm rotation plan -c ID --to NEW", health.StartRotation, `SELECT name FROM clusters c WHERE authority = ?1
 		AND NOT EXISTS (SELECT 1 FROM cluster_lives WHERE cluster = c.name AND released_ms > 0)
 		AND NOT EXISTS (SELECT 1 FROM rotations WHERE cluster = c.name AND ended_ms = 0)`},
-	{"cluster", "cluster:get", "csm rotation explain -c ID", health.OpenCluster,
+	{"cluster", "rotation", "cluster:get", "csm rotation explain -c ID", health.OpenCluster,
 		`SELECT cluster FROM rotations WHERE ended_ms = 0 AND ?1 IN (authority_before, authority_after)`},
-	{"cluster", "cluster:get", "csm cluster set-cql-ca ID --ca NEW --reason WHY", health.OpenCluster,
+	{"cluster", "cql-ca", "cluster:get", "csm cluster set-cql-ca ID --ca NEW --reason WHY", health.OpenCluster,
 		`SELECT cluster FROM cluster_signers WHERE ?1 IN (authority, announced)`},
-	{"acme-directory", "acmeDirectory:get", "csm acme update ID --ca NEW", health.Action{},
+	{"acme-directory", "", "acmeDirectory:get", "csm acme update ID --ca NEW", health.Action{},
 		`SELECT name FROM acme_directories WHERE CAST(spec AS TEXT) ->> 'authority' = ?1`},
-	{"application", "application:get", "csm app update ID --ca NEW", health.Action{}, `SELECT name FROM applications WHERE authority = ?1`},
-	{"database", "database:get", "csm db connect -c ID --ca NEW", health.ConnectDatabase, `SELECT cluster FROM databases WHERE authority = ?1`},
+	{"application", "", "application:get", "csm app update ID --ca NEW", health.Action{}, `SELECT name FROM applications WHERE authority = ?1`},
+	{"database", "", "database:get", "csm db connect -c ID --ca NEW", health.ConnectDatabase, `SELECT cluster FROM databases WHERE authority = ?1`},
 }
 
 // Finder finds the uses of authorities. It is safe for concurrent use.
@@ -96,7 +96,7 @@ func (f *Finder) ofAuthority(ctx context.Context, authority string) ([]use, erro
 func (f *Finder) resources(ctx context.Context, authority string) (out []use, err error) {
 	for _, r := range references {
 		found, err := state.Select(ctx, f.Env.Store, func(row state.Scanner) (use, error) {
-			u := use{Kind: r.kind, Permission: r.permission}
+			u := use{Kind: r.kind, Case: r.situation, Permission: r.permission}
 			err := row.Scan(&u.Name)
 			u.Remedy = strings.Replace(r.remedy, "ID", resource.Last(u.Name), 1) + " -T " + resource.Segment(u.Name, "tenants")
 			if cluster := resource.Segment(resource.Parent(u.Name), "clusters"); cluster != "" {

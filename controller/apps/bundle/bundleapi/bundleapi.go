@@ -209,6 +209,13 @@ func (s *api) read(ctx context.Context, name string) (Bundle, error) {
 
 func (s *api) one(ctx context.Context, name string, warnings ...string) (*rest.One[Bundle], error) {
 	b, err := s.read(ctx, name)
-	b.Warnings = append(b.Warnings, warnings...)
+	b.warn(warnings)
 	return &rest.One[Bundle]{ETag: b.ETag, Body: b}, err
+}
+
+func (b *Bundle) warn(warnings []string) {
+	b.Warnings = append(b.Warnings, warnings...)
+	if slices.Contains(warnings, lifecycle.NoGateway) {
+		b.Notes = append(b.Notes, lifecycle.NoGateway)
+	}
 }

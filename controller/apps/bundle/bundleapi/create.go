@@ -101,7 +101,8 @@ func (s *api) make(ctx context.Context, d *lifecycle.Draft) (*rest.One[Bundle], 
 	}
 	if state.OnlyTries(ctx) {
 		out := viewOfSpec(d.Name, d.Spec)
-		out.Login, out.JMX, out.Warnings = d.Login, d.JMX, d.Warnings
+		out.Login, out.JMX = d.Login, d.JMX
+		out.warn(d.Warnings)
 		return &rest.One[Bundle]{Body: out}, nil
 	}
 	return s.one(ctx, d.Name, d.Warnings...)

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -41,6 +42,7 @@ type Bundle struct {
 	NoAccess    bool      `json:"noAccess,omitempty" doc:"it can log in, but each of its roles is dropped or has no permission"`
 	LastUseTime time.Time `json:"lastUseTime,omitzero" doc:"when a session of any version was last seen; short sessions can be missed"`
 	Warnings    []string  `json:"warnings,omitempty"`
+	Notes       []string  `json:"notes,omitempty" doc:"those of the warnings that need no action"`
 	Next        string    `json:"next,omitempty" doc:"what its owner must do because the cluster has a new CA, and by when"`
 
 	Versions []BundleVersion `json:"versions" doc:"oldest first"`
@@ -97,7 +99,7 @@ func (w *viewer) adviseOnNewCA(ctx context.Context, b bundle.Bundle, s signer) (
 	if s.postdates(current) {
 		return fmt.Sprintf("%s has a new CA. Renew this bundle now, and restart the application with the new file. "+
 			"The present file works until %s at the latest. A rotation waits for it, unless an operator lets it break.",
-			cluster, current.NotAfter.UTC().Format(time.RFC3339)), nil
+			cluster, duration.FormatTime(current.NotAfter)), nil
 	}
 
 	old := slices.DeleteFunc(slices.Clone(b.Versions), func(v bundle.Version) bool { return !v.State.Works() || !s.postdates(v) })
@@ -113,7 +115,7 @@ func (w *viewer) adviseOnNewCA(ctx context.Context, b bundle.Bundle, s signer) (
 
 	const goesOn = "A rotation goes on when you revoke the old version"
 	text := fmt.Sprintf("%s has a new CA. Restart the application with version %d on every host before %s, when version %d ends. %s",
-		cluster, current.Number, old[0].EndTime.UTC().Format(time.RFC3339), old[0].Number, goesOn)
+		cluster, current.Number, duration.FormatTime(old[0].EndTime), old[0].Number, goesOn)
 	if current.Login != database.LoginNone {
 		text += ", or within a quarter of an hour after CSM sees only the new one in use"
 	}

@@ -143,9 +143,12 @@ func hostOf(n fleet.NodeFacts) string {
 	return bundlefile.Host(n.Names.All(), n.Instance.BroadcastRpcAddress, n.Instance.RpcAddress)
 }
 
+// NoGateway is the warning about a file that works only for direct connections.
+const NoGateway = "the cluster has no gateway, so this file works only for direct connections; see `csm gateway create`"
+
 func warningsOf(g gateway.Gateway, nodes []fleet.NodeFacts) (warnings []string) {
 	if g.Name == "" {
-		warnings = append(warnings, "the cluster has no gateway, so this file works only for direct connections; see `csm gateway create`")
+		warnings = append(warnings, NoGateway)
 	}
 	if slices.ContainsFunc(nodes, func(n fleet.NodeFacts) bool {
 		return slices.ContainsFunc(n.Stores, func(s *agentv1.StoreFacts) bool { return s.State == agentv1.InstallState_INSTALL_STATE_FOREIGN })

@@ -3,6 +3,7 @@
 package commands_test
 
 import (
+	"encoding/json"
 	"os"
 	"strings"
 	"testing"
@@ -37,6 +38,17 @@ func TestARefusedGrantAdvisesConnectingOnlyIfThatHelps(t *testing.T) {
 	delete(ring.roles["csm"].permissions, "data/shop")
 	ring.mu.Unlock()
 	u.prints(3, "db grant --app orders --keyspace shop", "csm db connect -c prod --keyspace 'shop'")
+
+	answer, err := u.w.Client(&u.w.Ada).Post(u.w.Server.URL+"/v1/tenants/default/clusters/prod/databaseRoles", "application/json",
+		strings.NewReader(`{"role": "orders", "grants": [{"keyspace": "shop", "permissions": ["SELECT"]}]}`))
+	u.must(err)
+	defer answer.Body.Close()
+
+	var got struct{ Reason, Case string }
+	u.must(json.NewDecoder(answer.Body).Decode(&got))
+	if got.Reason != "role-impossible" || got.Case != "keyspace-closed" {
+		t.Errorf("got %+v, want the reason role-impossible in the case keyspace-closed", got)
+	}
 }
 
 func TestPrintedStatementsTakeOverNoSuperuser(t *testing.T) {

@@ -22,6 +22,7 @@ const Internode = "internode"
 // AuthorityUse is something that stops working when an authority ends.
 type AuthorityUse struct {
 	Kind    string                `json:"kind" example:"cluster" doc:"cluster, internode, port, ledger, acme-directory, application, database or certificate; for the system CA: controller or agents"`
+	Case    string                `json:"case,omitempty" example:"rotation" doc:"for a cluster: rotation while one runs, or cql-ca if it was chosen for the CQL ports"`
 	Name    string                `json:"name,omitempty" doc:"missing in an entry that stands for several"`
 	Detail  string                `json:"detail,omitempty"`
 	Remedy  string                `json:"remedy" doc:"how to move it to another authority, called NEW"`

@@ -6,6 +6,8 @@ type Document = Partial<Schemas['Problem']>
 export class Problem extends Error {
   readonly status: number
   readonly reason: string
+  /** Tells apart the situations of one reason. */
+  readonly case?: string
   readonly remedy?: string
   readonly requestId?: string
   /** The approval that the request waits for. */
@@ -15,6 +17,7 @@ export class Problem extends Error {
     super(document.detail ?? `the controller answered with status ${status}`)
     this.status = status
     this.reason = document.reason ?? 'unknown'
+    this.case = document.case
     this.remedy = document.remedy
     this.requestId = document.requestId
     if (this.reason === 'approval-required') this.approval = headers?.get('CSM-Approval') ?? undefined

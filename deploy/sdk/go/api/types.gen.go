@@ -553,6 +553,7 @@ type AuthorityChange struct {
 }
 
 type AuthorityUse struct {
+	Case    string         `json:"case,omitzero"`    // for a cluster: rotation while one runs, or cql-ca if it was chosen for the CQL ports
 	Command *RemedyCommand `json:"command,omitzero"` // the command of the remedy, if it has one
 	Detail  string         `json:"detail,omitzero"`
 	Kind    string         `json:"kind"`          // cluster, internode, port, ledger, acme-directory, application, database or certificate; for the system CA: controller or agents
@@ -675,6 +676,7 @@ type Bundle struct {
 	Name        string          `json:"name"`
 	Next        string          `json:"next,omitzero"`     // what its owner must do because the cluster has a new CA, and by when
 	NoAccess    bool            `json:"noAccess,omitzero"` // it can log in, but each of its roles is dropped or has no permission
+	Notes       []string        `json:"notes,omitzero"`    // those of the warnings that need no action
 	Owner       string          `json:"owner"`
 	RenewTime   time.Time       `json:"renewTime,omitzero"`
 	RenewalDue  bool            `json:"renewalDue"` // renewTime has passed, or the cluster has a new CA
@@ -3112,6 +3114,7 @@ type ProbeAnswer struct {
 }
 
 type Problem struct {
+	Case      string        `json:"case,omitzero"`     // tells apart the situations of one reason; a release may add some
 	Code      string        `json:"code"`              // class of the fault; the exit code of csm follows from it
 	Detail    string        `json:"detail"`            // what happened
 	Errors    []ErrorDetail `json:"errors,omitzero"`   // the first ten wrong parameters or fields; detail counts the others
@@ -3289,16 +3292,17 @@ type Readiness struct {
 }
 
 type Reason struct {
-	Cause       *Cause    `json:"cause,omitzero"` // message and remedy as codes with fields
-	Code        string    `json:"code"`
-	Except      string    `json:"except,omitzero"` // the exception that ends this wait; unseen stands for an unknown number of clients
-	Message     string    `json:"message"`
-	NeedsPerson bool      `json:"needsPerson,omitzero"` // a migration's wait that never ends by itself
-	Node        string    `json:"node,omitzero"`
-	Obstacle    string    `json:"obstacle,omitzero"` // set when only an operator can end it: the code of the node's obstacle
-	Remedy      string    `json:"remedy,omitzero"`
-	Since       time.Time `json:"since,omitzero"`
-	Until       time.Time `json:"until,omitzero"`
+	Cause       *Cause         `json:"cause,omitzero"` // message and remedy as codes with fields
+	Code        string         `json:"code"`
+	Command     *RemedyCommand `json:"command,omitzero"` // the command of the remedy, if an operation carries it out
+	Except      string         `json:"except,omitzero"`  // the exception that ends this wait; unseen stands for an unknown number of clients
+	Message     string         `json:"message"`
+	NeedsPerson bool           `json:"needsPerson,omitzero"` // a migration's wait that never ends by itself
+	Node        string         `json:"node,omitzero"`
+	Obstacle    string         `json:"obstacle,omitzero"` // set when only an operator can end it: the code of the node's obstacle
+	Remedy      string         `json:"remedy,omitzero"`
+	Since       time.Time      `json:"since,omitzero"`
+	Until       time.Time      `json:"until,omitzero"`
 }
 
 type ReasonBody struct {

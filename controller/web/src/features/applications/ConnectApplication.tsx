@@ -45,8 +45,7 @@ function whySuperuser(error: unknown) {
   if (!(error instanceof Problem)) return undefined
   if (error.reason === 'database-not-connected')
     return 'CSM has no login to this cluster. If the cluster has no logins, secure it first. Otherwise enter a superuser’s password below.'
-  // A missing keyspace has the same reason, and released reasons stay.
-  if (error.reason === 'role-impossible' && error.remedy?.includes('csm db connect'))
+  if (error.reason === 'role-impossible' && error.case === 'keyspace-closed')
     return 'CSM may not grant these keyspaces yet. To allow that, enter a superuser’s password below.'
 }
 

@@ -48,8 +48,8 @@ test('a cluster has the applications whose bundles work', () => {
 
 test('a cluster also stands under each other authority that signs for it', () => {
   const uses = [
-    { kind: 'cluster', name: 'c2', remedy: 'csm cluster set-cql-ca c2 --ca NEW --reason WHY' },
-    { kind: 'cluster', name: 'c10', remedy: 'csm rotation explain -c c10' },
+    { kind: 'cluster', name: 'c2', case: 'cql-ca', remedy: '' },
+    { kind: 'cluster', name: 'c10', case: 'rotation', remedy: '' },
     { kind: 'cluster', remedy: 'ask an administrator' },
   ]
   expect(branchesOf('corp', uses, holders)).toEqual([

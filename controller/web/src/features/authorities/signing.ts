@@ -62,11 +62,10 @@ export function branchesOf(authority: string, uses: Use[], { clusters, applicati
   return [...sorted, { applications: distinct(others.map(({ name }) => name)), note }]
 }
 
-function noteOf({ kind, remedy }: Use): string | undefined {
+function noteOf({ kind, case: situation }: Use): string | undefined {
   if (kind === 'internode') return 'Only its internode ports'
-  if (kind !== 'cluster') return undefined
-  if (remedy.includes('set-cql-ca')) return 'Chosen for its CQL ports'
-  if (remedy.includes('rotation explain')) return 'During its rotation'
+  if (situation === 'cql-ca') return 'Chosen for its CQL ports'
+  if (situation === 'rotation') return 'During its rotation'
 }
 
 /** Keeps the clusters that match, with all their applications, and of the other clusters the applications that match. */

@@ -123,16 +123,17 @@ export function Advice({ finding, consequences = [], said }: AdviceProps) {
   const byHand = !!waitsFor || !remedy || remedy.operation.method === 'GET'
   const page = runbook && /\/docs\/(.*)\.md/.exec(runbook)?.[1]
 
+  const isCommand = next === command?.line
   const advice =
     next &&
-    (next.startsWith('csm') ? (
+    (isCommand ? (
       <CodeBlock code={next} />
     ) : (
       <Text c="dimmed">
         <Prose text={next} />
       </Text>
     ))
-  const shown = byHand && !(remedy && next?.startsWith('csm'))
+  const shown = byHand && !(remedy && isCommand)
   const relation = finding.type === 'cluster-unsafe' ? 'Because of' : 'As a result,'
   const details = [
     !said.includes(message) && <Line key="message" subject={subject} text={message} />,
