@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -86,7 +87,7 @@ func TestResumeShortensTheQuietPeriodButSparesConnectedClients(t *testing.T) {
 	r.nodes[1].clients, r.nodes[2].clients = sessions("anonymous", 1), sessions("anonymous", 1)
 	r.start()
 	r.answer()
-	r.stuckAt("watching the clients", "n1")
+	r.stuckOn(cause.Cause{Code: cause.QuietPeriod}, "n1")
 
 	for _, quiet := range []time.Duration{-time.Second, 25 * time.Hour} {
 		if err := r.shorten(quiet); !fault.HasReason(err, "bad-quiet") {
@@ -95,7 +96,7 @@ func TestResumeShortensTheQuietPeriodButSparesConnectedClients(t *testing.T) {
 	}
 
 	r.must(r.shorten(0))
-	r.stuckAt("avoids n1", "")
+	r.stuckOn(cause.Cause{Code: cause.AvoidsCanary, Node: "n1"}, "")
 
 	r.nodes[0].clients = sessions("shop", 1)
 	r.answer()

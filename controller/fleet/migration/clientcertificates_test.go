@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -51,11 +52,11 @@ func TestClientCertificatesAreLeftOutUntilTheOperatorAddsThem(t *testing.T) {
 		t.Errorf("got the pass %q, want %q", got, want)
 	}
 	r.start()
-	r.stuckAt("connects with TLS", "")
+	r.stuckOn(cause.Cause{Code: cause.TLSClient}, "")
 	wantText(t, "remedy", r.firstRemedy(), "leave out --add client-certificates")
 
 	r.must(r.set(migration.Resume, []string{"10.4.0.17"}, nil))
-	r.stuckAt("n1 has not refused a connection without a certificate", "n1 n2 n3")
+	r.stuckOn(cause.Cause{Code: cause.NotRefused, Node: "n1", Name: "a connection without a certificate"}, "n1 n2 n3")
 	r.nodes[0].accepts = ""
 	r.until(migration.Done)
 	if !r.requires(clientCertificates) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -36,7 +37,7 @@ func TestAStockRingClosesItsDoorsInTheSamePasses(t *testing.T) {
 	r := withDoors(t, stock)
 	r.start()
 	r.nodes[1].facts.Doors.JmxClients = []string{"10.9.0.1"}
-	r.stuckAt("10.9.0.1 uses the JMX port of n2", "n1 n2 n3 n1 n2 n3")
+	r.stuckOn(cause.Cause{Code: cause.JMXClient, Node: "n2", Client: "10.9.0.1"}, "n1 n2 n3 n1 n2 n3")
 
 	r.must(r.set(migration.Resume, []string{"10.9.0.1"}, nil))
 	r.until(migration.Done)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -79,7 +80,7 @@ func TestANodeThatIsDownBlocksThePlanWhileItsProcessHasOtherSettingsThanItsFile(
 func TestANodeThatItsRestartHasCutOffHoldsAllOthers(t *testing.T) {
 	r := inRacks(t, stock, "a1 a1 a2 a3 b1 b2 b3")
 	r.start()
-	r.until("n1 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n1"})
 	r.turn()
 	r.turn()
 	r.nodes[0].cutOff = true
@@ -91,7 +92,7 @@ func TestANodeThatIsDownGetsTheSettingsOfEachPassBeforeTheNextBegins(t *testing.
 	last := r.nodes[3]
 	r.spec.Goal = migration.MutualTLS
 	r.start()
-	r.until("n3 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n3"})
 	r.stop(4)
 
 	r.stuckAt("n4 is down", "n1 n2 n3 n3")
@@ -104,12 +105,12 @@ func TestANodeThatIsDownHoldsTheNextPassUntilItIsPrepared(t *testing.T) {
 	r := inRacks(t, stock.After(tlschange.Accept, false), "a1 a2 a3 a3")
 	r.spec.Goal = migration.MutualTLS
 	r.start()
-	r.until("n3 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n3"})
 	r.nodes[3].file, r.nodes[3].facts.Phase = r.nodes[3].running, agentv1.StepPhase_STEP_PHASE_EDITING
 	r.stop(4)
 	r.disconnect(r.nodes[3])
 
-	r.stuckAt("n4: its agent is not connected", "n1 n2 n3")
+	r.stuckOn(cause.Cause{Code: cause.Disconnected, Node: "n4"}, "n1 n2 n3")
 }
 
 func TestTheHandshakesAndTheRolesWaitForANodeThatIsDown(t *testing.T) {
@@ -119,7 +120,7 @@ func TestTheHandshakesAndTheRolesWaitForANodeThatIsDown(t *testing.T) {
 			r := inRacks(t, stock, "a1 a2 a3 a3")
 			r.spec.Goal = goal
 			r.start()
-			r.until("n4 restarts")
+			r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n4"})
 			r.stop(3)
 			r.stuckAt(want, "n1 n2 n3 n4")
 		})
@@ -134,7 +135,7 @@ func TestAQuietPeriodGoesOnBesideANodeThatIsDownUnlessThatIsTheCanary(t *testing
 			r.spec.Goal, r.spec.Quiet = migration.Secure, time.Hour
 			r.start()
 			r.answer()
-			r.stuckAt("watching the clients", "n1")
+			r.stuckOn(cause.Cause{Code: cause.QuietPeriod}, "n1")
 
 			r.nodes[down-1].clientsUnseen = "Cassandra takes no clients"
 			r.stop(down)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -16,7 +17,7 @@ func withCanary(t *testing.T) *ring {
 	r := toWatch(t, stock.After(tlschange.Require, false), "aaa", 3*time.Minute)
 	r.start()
 	r.answer()
-	r.stuckAt("watching the clients", "n1")
+	r.stuckOn(cause.Cause{Code: cause.QuietPeriod}, "n1")
 	return r
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -100,7 +101,7 @@ func TestAHazardThatComesAfterThePassHasBegunHoldsTheRestartOrPatch(t *testing.T
 						t.Fatalf("the pass: got %s and the waits %+v, want it running without a patch", got, r.status().Awaits)
 					}
 
-					r.stuckAt("outside of its windows", "")
+					r.stuckOn(cause.Cause{Code: cause.OutsideWindows}, "")
 					h.happen(r, r.nodes[0])
 					r.w.Log.Clock.Advance(23 * time.Hour)
 					if r.stuckAt(h.want, ""); r.asksForPatch() {
@@ -140,7 +141,7 @@ func TestAPlaintextLinkWithinThePassEndsByItsRemedy(t *testing.T) {
 	r.untilRestarts(1)
 
 	r.nodes[1].plainFrom = "10.0.1.3"
-	r.stuckAt("the link from n3 (10.0.1.3) to n2 is in plaintext", "n1")
+	r.stuckOn(cause.Cause{Code: cause.PlaintextLink, Node: "n2", Others: "n3 (10.0.1.3)"}, "n1")
 	r.must(r.set(migration.Resume, nil, []string{"n2"}))
 	r.until(migration.Done)
 	r.restarted("n2 n3")
@@ -151,11 +152,11 @@ func TestEveryNodeMustHaveTriedItsHandshakesAfterTheFirstPass(t *testing.T) {
 	n2 := r.nodes[1]
 	n2.amend = func() { n2.facts.Links.HandshakePeer = "" }
 	r.start()
-	r.stuckAt("n2 has not reported its handshakes", "")
+	r.stuckOn(cause.Cause{Code: cause.HandshakeMissing, Node: "n2"}, "")
 
 	n2.isSilent, n2.facts.Links.HandshakePeer = true, "10.0.1.1" // an old answer
 	r.must(r.set(migration.Resume, []string{"10.9.0.9"}, nil))
-	r.stuckAt("waiting for the agents", "")
+	r.stuckOn(cause.Cause{Code: cause.Checking}, "")
 	if got := r.status().Passes[0].State; got != "gated" {
 		t.Errorf("the pass: got %s, want gated", got)
 	}
@@ -165,10 +166,10 @@ func TestARollingRestartNeedsANewAnswerOfEachAgent(t *testing.T) {
 	r := newRing(t, 4, plaintext)
 	r.spec.Goal, r.nodes[3].isSilent = migration.Restart, true
 	r.start()
-	r.stuckAt("waiting for the agents", "")
+	r.stuckOn(cause.Cause{Code: cause.Checking}, "")
 
 	r.nodes[3].isSilent, r.nodes[0].facts.Hook = false, false
-	r.stuckAt("n1 is ready for its restart", "")
+	r.stuckOn(cause.Cause{Code: cause.RestartByHand, Node: "n1"}, "")
 	r.w.Log.Clock.Advance(time.Hour) // the controllers were away
 	if got := r.status().Awaits; len(got) != 1 || got[0].Code != "checking" {
 		t.Errorf("after an hour: got %+v, want a new check", got)
@@ -178,14 +179,14 @@ func TestARollingRestartNeedsANewAnswerOfEachAgent(t *testing.T) {
 func TestAPermissionToRestartEndsWithAPauseButNotWithItsAgent(t *testing.T) {
 	r := newRing(t, 3, plaintext)
 	r.start()
-	r.until("n1 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n1"})
 	r.must(r.set(migration.Pause, nil, nil))
 	r.stuckAt("paused", "")
 
 	r.disconnect(r.nodes[0])
 	r.must(r.set(migration.Resume, nil, nil))
 	r.w.Log.Clock.Advance(time.Hour)
-	r.stuckAt("n1 restarts: its agent is not connected", "")
+	r.stuckOn(cause.Cause{Code: cause.RestartUnseen, Node: "n1"}, "")
 
 	if got, err := r.Waits(t.Context()); err != nil || len(got) != 1 {
 		t.Errorf("conditions: got %v and %v, want one that calls a person", got, err)
@@ -208,7 +209,7 @@ func TestAWindowHidesNoStoppedNode(t *testing.T) {
 	r := newRing(t, 3, plaintext)
 	r.openWindowIn(2 * time.Hour)
 	r.start()
-	r.stuckAt("outside of its windows", "")
+	r.stuckOn(cause.Cause{Code: cause.OutsideWindows}, "")
 
 	r.nodes[0].down = true
 	r.w.Log.Clock.Advance(time.Hour)
@@ -231,7 +232,7 @@ func TestLinksThatNoRestartMayCut(t *testing.T) {
 	} {
 		r := newRing(t, 2, tt.origin)
 		r.start()
-		r.until("preparing n1")
+		r.untilCause(cause.Cause{Code: cause.Preparing, Node: "n1"})
 
 		r.nodes[1].running = tt.peer
 		r.stuckAt("which "+want, "")
@@ -259,10 +260,10 @@ func TestNoNodeGivesUpTLSWhileAPeerDialsWithIt(t *testing.T) {
 	r := newRing(t, 2, plaintext)
 	r.nodes[0].handshakeError = "unknown ca"
 	r.start()
-	r.stuckAt("failed a mutual handshake", "n1 n2")
+	r.stuckOn(cause.Cause{Code: cause.HandshakeFailed}, "n1 n2")
 
 	r.must(r.set(migration.Back, nil, nil))
-	r.until("preparing n1")
+	r.untilCause(cause.Cause{Code: cause.Preparing, Node: "n1"})
 	r.nodes[1].running = plaintext.After(tlschange.Encrypt, false)
 	r.nodes[1].running.Client = plaintext.Client // an edit by hand: the rollback would undo the settings of a pass first
 	r.stuckAt("which dials with TLS", "")

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -49,7 +50,7 @@ func TestARestartThatThePlanDidNotCallAnOutageNeedsConsent(t *testing.T) {
 	}
 
 	r.remove()
-	r.stuckAt("dc1 has lost a node since the plan", "")
+	r.stuckOn(cause.Cause{Code: cause.QuorumLost, Name: "dc1"}, "")
 	r.must(r.set(migration.Resume, nil, nil))
 	r.until(migration.Done)
 }
@@ -61,7 +62,7 @@ func TestANodeThatIsDownAtTheStartAndThenRemovedNeedsConsentToo(t *testing.T) {
 	r.stuckAt("n3 is down", "")
 
 	r.remove()
-	r.stuckAt("dc1 has lost a node since the plan", "")
+	r.stuckOn(cause.Cause{Code: cause.QuorumLost, Name: "dc1"}, "")
 	r.must(r.set(migration.Resume, nil, nil))
 	r.until(migration.Done)
 }
@@ -99,7 +100,7 @@ func TestTheDefaultRoleIsRetiredOnlyAfterAWatchOfAllItsUsers(t *testing.T) {
 	r := toSecure(t, 1, withLogins)
 	r.start()
 	r.answer()
-	r.until("log in as a superuser")
+	r.untilCause(cause.Cause{Code: cause.PasswordsForCheck})
 
 	r.w.Log.Clock.Advance(5 * time.Minute)
 	if work, err := r.sendLogins("ada"); err != nil || work.Retire {

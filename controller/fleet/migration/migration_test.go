@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -22,14 +23,14 @@ func TestEachGateHoldsItsPassAndTheWayBackEndsAtTheOrigin(t *testing.T) {
 	n2, n3 := r.nodes[1], r.nodes[2]
 	r.spec.Quiet, n2.handshakeError = time.Minute, "unknown ca"
 	r.start()
-	r.stuckAt("n2 failed a mutual handshake with n3 (10.0.1.3): unknown ca", "n1 n2 n3")
+	r.stuckOn(cause.Cause{Code: cause.HandshakeFailed, Node: "n2", Others: "n3 (10.0.1.3)", Detail: "unknown ca"}, "n1 n2 n3")
 
 	n2.handshakeError, n2.clients = "", client("")
 	r.until(`client 10.9.0.1 (user "billing", driver "java 4.17") connects in plaintext`)
 	n3.plainFrom, n2.clients = "10.0.1.1", nil
 	r.stuckAt("client 10.9.0.1", "n1 n2 n3") // it has gone, but was seen in the quiet period
 	r.w.Log.Clock.Advance(2 * time.Minute)
-	r.stuckAt("the link from n1 (10.0.1.1) to n3 is in plaintext", "")
+	r.stuckOn(cause.Cause{Code: cause.PlaintextLink, Node: "n3", Others: "n1 (10.0.1.1)"}, "")
 
 	r.must(r.set(migration.Resume, nil, []string{"n3"}))
 	r.until(migration.Done)
@@ -38,7 +39,7 @@ func TestEachGateHoldsItsPassAndTheWayBackEndsAtTheOrigin(t *testing.T) {
 
 	n2.clients = client("TLSv1.3")
 	r.must(r.set(migration.Back, nil, nil))
-	r.stuckAt("connects with TLS", "n1 n2 n3 n1 n2 n3")
+	r.stuckOn(cause.Cause{Code: cause.TLSClient}, "n1 n2 n3 n1 n2 n3")
 	r.must(r.set(migration.Resume, []string{"10.9.0.0/16"}, nil))
 	r.until(migration.RolledBack)
 	r.restarted("n1 n2 n3")
@@ -52,11 +53,11 @@ func TestTheQuietPeriodCountsOnlyWatchedTime(t *testing.T) {
 	r := newRing(t, 1, plaintext.After(tlschange.Encrypt, false))
 	r.spec.Quiet, r.nodes[0].clientsUnseen = 12*time.Minute, "no login"
 	r.start()
-	r.stuckAt("n1 cannot list its clients: no login", "")
+	r.stuckOn(cause.Cause{Code: cause.ClientsUnlisted, Node: "n1", Detail: "no login"}, "")
 	r.nodes[0].clientsUnseen = ""
-	r.until("watching the clients")
+	r.untilCause(cause.Cause{Code: cause.QuietPeriod})
 	r.w.Log.Clock.Advance(time.Hour) // the controllers were away
-	r.stuckAt("watching the clients for 12m before pass 1", "")
+	r.stuckOn(cause.Cause{Code: cause.QuietPeriod, Name: "12m", Detail: "pass 1"}, "")
 	for range 3 {
 		r.w.Log.Clock.Advance(5 * time.Minute)
 		r.turn()
@@ -76,9 +77,9 @@ func TestTLSClientsMustBeConfirmedForCertificatesAndAgainForLogins(t *testing.T)
 	}
 	r.start()
 	for _, restarts := range []string{"", "n1"} {
-		r.stuckAt("connects with TLS", restarts)
+		r.stuckOn(cause.Cause{Code: cause.TLSClient}, restarts)
 		r.must(r.set(migration.Resume, []string{"10.9.0.1"}, nil))
-		r.until("n1 restarts")
+		r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n1"})
 	}
 	r.until(migration.Done)
 	r.allRun(plaintext.After(tlschange.Logins, false))
@@ -103,7 +104,7 @@ func TestAFailedNodeHaltsAndTheWayBackRestartsOnlyWhatChanged(t *testing.T) {
 func TestAFileThatIsPutBackHaltsAndIsWrittenAgainWithoutARestart(t *testing.T) {
 	r := newRing(t, 2, plaintext)
 	r.start()
-	r.until("n2 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n2"})
 	r.turn()
 	r.nodes[0].file = plaintext
 	r.stuckAt("the TLS settings of n1 were changed outside of the migration", "n1 n2")
@@ -115,12 +116,12 @@ func TestAFileThatIsPutBackHaltsAndIsWrittenAgainWithoutARestart(t *testing.T) {
 func TestNoNodeRestartsWhileAMemberIsDownHasNoAgentOrAllIsPaused(t *testing.T) {
 	r := newRing(t, 3, plaintext)
 	r.start()
-	r.until("n1 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n1"})
 	r.turn()
 	r.nodes[2].down = true
 	r.stuckAt("n3 is down", "n1")
 	r.nodes[2].down, r.strangers = false, 1
-	r.stuckAt("the ring member 10.0.1.4 has no agent", "")
+	r.stuckOn(cause.Cause{Code: cause.AgentLacking, Node: "10.0.1.4"}, "")
 	r.must(r.set(migration.Pause, nil, nil))
 	r.strangers = 0
 	r.join(plaintext)
@@ -134,7 +135,7 @@ func TestNoNodeRestartsWhileAMemberIsDownHasNoAgentOrAllIsPaused(t *testing.T) {
 func TestGoingBackWaitsForTheRestartThatHasBegun(t *testing.T) {
 	r := newRing(t, 2, plaintext)
 	r.start()
-	r.until("n2 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n2"})
 	r.turn()
 	r.must(r.set(migration.Back, nil, nil))
 	if m := r.status(); len(m.Awaits) != 1 || m.Awaits[0].Code != "restarting" {
@@ -162,9 +163,9 @@ func TestWithoutAHookTheOperatorIsToldWhichNodeIsNext(t *testing.T) {
 	r := newRing(t, 2, plaintext)
 	r.nodes[0].facts.Hook = false
 	r.start()
-	r.stuckAt("n1 is ready for its restart", "")
+	r.stuckOn(cause.Cause{Code: cause.RestartByHand, Node: "n1"}, "")
 	r.nodes[0].facts.Phase = agentv1.StepPhase_STEP_PHASE_RESTARTING
-	r.until("n2 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n2"})
 }
 
 func TestAPlanNamesWhatBlocksIt(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -171,7 +172,7 @@ func TestARunHoldsBeforeAnOutageThatItsPlanHasNotNamed(t *testing.T) {
 		t.Fatalf("got the outage %q, want one that names only cache", got)
 	}
 	r.start()
-	r.stuckAt("queries on shop at QUORUM can fail while n1 restarts", "")
+	r.stuckOn(cause.Cause{Code: cause.QueriesFail, Node: "n1", Name: "shop at QUORUM"}, "")
 
 	if err := r.set(migration.Resume, nil, nil); err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -38,15 +39,15 @@ func TestNoNodeGoesBackWhileAPeerRefusesPlaintext(t *testing.T) {
 	strict.Internode.Optional = false
 	n2.run(strict)
 	r.must(r.set(migration.Back, nil, nil))
-	r.stuckAt("n1 would be cut off from n2, which refuses plaintext", "")
+	r.stuckOn(cause.Cause{Code: cause.PeerCutOff, Node: "n2", Others: "n1", Detail: "refuses plaintext"}, "")
 	if n1.file != lenient {
 		t.Errorf("the file of n1 was changed to %+v", n1.file)
 	}
 
 	n2.run(lenient)
-	r.until("preparing n1")
+	r.untilCause(cause.Cause{Code: cause.Preparing, Node: "n1"})
 	n2.running = strict // after the gate
-	r.stuckAt("n1 would be cut off from n2", "")
+	r.stuckOn(cause.Cause{Code: cause.PeerCutOff, Node: "n2", Others: "n1"}, "")
 	n2.running = lenient
 	r.until(migration.RolledBack)
 	r.allRun(plaintext)

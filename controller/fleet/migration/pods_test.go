@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -31,7 +32,7 @@ func (r *ring) patch(file string, want tlschange.Settings, pods ...*node) {
 
 	for _, n := range pods {
 		n.file, n.down = want, true
-		r.stuckAt("waiting for Kubernetes to restart", "")
+		r.stuckOn(cause.Cause{Code: cause.PodsRestart}, "")
 		n.running, n.down = want, false
 		r.turn()
 
@@ -63,12 +64,12 @@ func TestPodsAreSecuredByOnePatchForEachPassAndGoBack(t *testing.T) {
 	r.answer()
 
 	r.nodes[1].handshakeError = "unknown CA"
-	r.stuckAt("failed a mutual handshake", "")
+	r.stuckOn(cause.Cause{Code: cause.HandshakeFailed}, "")
 	r.nodes[1].handshakeError = ""
 	r.nodes[0].clients = sessions("anonymous", 1)
 	r.patch("pass-2.yaml", securedAfter(2), r.nodes...)
 
-	r.stuckAt("pods have no canary", "")
+	r.stuckOn(cause.Cause{Code: cause.UsesPods}, "")
 	r.must(r.set(migration.Resume, []string{"10.4.0.17"}, nil))
 	r.patch("pass-3.yaml", securedAfter(3), r.nodes...)
 	r.nodes[0].clients = nil
@@ -103,10 +104,10 @@ func TestNoPatchIsAskedForWhileAPodIsDown(t *testing.T) {
 	r := newRing(t, 3, plaintext)
 	r.makePods(r.nodes...)
 	r.start()
-	r.until("ready for the patch")
+	r.untilCause(cause.Cause{Code: cause.AwaitsPatch})
 
 	r.nodes[2].down = true
-	r.stuckAt("Cassandra is not running", "")
+	r.stuckOn(cause.Cause{Code: cause.NotRunning}, "")
 	if got := r.status().Awaits; slices.ContainsFunc(got, func(x migration.Reason) bool { return x.Code == "apply-patch" }) {
 		t.Errorf("got %+v, want no request for a patch", got)
 	}
@@ -120,13 +121,13 @@ func TestAPatchThatComesTooEarlyHaltsTheMigration(t *testing.T) {
 
 	r.nodes[1].file = securedAfter(2)
 	r.until(migration.Halted)
-	r.until("pass-2.yaml came too early; apply undo-2.yaml")
+	r.untilCause(cause.Cause{Code: cause.PatchEarly, Name: "pass-2.yaml", Others: "undo-2.yaml"})
 
 	r.nodes[1].file = securedAfter(1)
 	r.until("halted")
 	r.must(r.set(migration.Resume, nil, nil))
 	r.answer()
-	r.until("ready for the patch pass-2.yaml")
+	r.untilCause(cause.Cause{Code: cause.AwaitsPatch, Name: "pass-2.yaml"})
 }
 
 func TestPodsThatAreAheadAreLedBackWithoutASplit(t *testing.T) {
@@ -142,7 +143,7 @@ func TestPodsThatAreAheadAreLedBackWithoutASplit(t *testing.T) {
 		r := toSecure(t, 2, stock)
 		r.makePods(r.nodes...)
 		r.start()
-		r.until("ready for the patch pass-1.yaml")
+		r.untilCause(cause.Cause{Code: cause.AwaitsPatch, Name: "pass-1.yaml"})
 
 		for i, pass := range tt.passes {
 			if pass > 0 {
@@ -158,9 +159,9 @@ func TestTheHostsOfARingRestartBeforeItsPods(t *testing.T) {
 	r.makePods(r.nodes[0], r.nodes[1])
 	r.start()
 
-	r.stuckAt("ready for the patch pass-1.yaml", "n3")
+	r.stuckOn(cause.Cause{Code: cause.AwaitsPatch, Name: "pass-1.yaml"}, "n3")
 	r.patch("pass-1.yaml", plaintext.After(1, false), r.nodes[0], r.nodes[1])
-	r.stuckAt("ready for the patch pass-2.yaml", "n3")
+	r.stuckOn(cause.Cause{Code: cause.AwaitsPatch, Name: "pass-2.yaml"}, "n3")
 }
 
 func TestAPlainRestartOfPodsStaysOneAtATime(t *testing.T) {
@@ -169,7 +170,7 @@ func TestAPlainRestartOfPodsStaysOneAtATime(t *testing.T) {
 	r.makePods(r.nodes...)
 
 	r.start()
-	r.stuckAt("n1 is ready for its restart", "")
+	r.stuckOn(cause.Cause{Code: cause.RestartByHand, Node: "n1"}, "")
 }
 
 func TestAPlanWaitsForAPodThatHasJustStarted(t *testing.T) {
@@ -192,14 +193,14 @@ func TestARollbackFollowsPodsThatWentOnWithAnEarlierPatch(t *testing.T) {
 	r.makePods(r.nodes...)
 	r.start()
 	r.patch("pass-2.yaml", plaintext.After(tlschange.Encrypt, false), r.nodes...)
-	r.until("ready for the patch pass-3.yaml")
+	r.untilCause(cause.Cause{Code: cause.AwaitsPatch, Name: "pass-3.yaml"})
 
 	r.must(r.set(migration.Back, nil, nil))
-	r.until("ready for the patch undo-2.yaml")
+	r.untilCause(cause.Cause{Code: cause.AwaitsPatch, Name: "undo-2.yaml"})
 	for _, n := range r.nodes {
 		n.run(mutual)
 	}
-	r.until("ready for the patch undo-3.yaml")
+	r.untilCause(cause.Cause{Code: cause.AwaitsPatch, Name: "undo-3.yaml"})
 }
 
 func TestARollbackWithinAPassAsksForItsPatch(t *testing.T) {
@@ -232,13 +233,13 @@ func TestARollbackWithinAPassAsksForItsPatch(t *testing.T) {
 				t.Error("got the advice to force a rack, want time for the pod to start")
 			}
 
-			r.stuckAt("ready for the patch undo-1.yaml", "")
+			r.stuckOn(cause.Cause{Code: cause.AwaitsPatch, Name: "undo-1.yaml"}, "")
 			if c.isDown {
 				r.until("set forceUpgradeRacks: [" + last.Instance.Rack + "]")
 			}
 
 			last.file, last.down = plaintext, true
-			r.stuckAt("waiting for Kubernetes to restart", "")
+			r.stuckOn(cause.Cause{Code: cause.PodsRestart}, "")
 			for _, n := range pods {
 				n.file, n.running, n.down = plaintext, plaintext, false
 			}
@@ -265,7 +266,7 @@ func TestARingOfHostsAndPodsHasTwoQuietPeriods(t *testing.T) {
 	r.patch("pass-3.yaml", secured, pods...)
 	r.stuckAt("before n2 asks for logins", "n1")
 
-	r.until("n2 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n2"})
 	for range 6 {
 		r.turn()
 	}

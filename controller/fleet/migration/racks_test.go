@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
@@ -98,8 +99,8 @@ func TestAFreePlaceIsFilledAtOnceButOnlyFromItsRack(t *testing.T) {
 	r := byRack(t, stock, "a1 a1 a1 a1 a1 a1 a2 a3")
 	r.nodes[1].takes = 30
 	r.start()
-	r.until("n6 restarts")
-	r.stuckAt("n2 restarts", "n1 n2+n3 n4+n5 n6")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n6"})
+	r.stuckOn(cause.Cause{Code: cause.Restarting, Node: "n2"}, "n1 n2+n3 n4+n5 n6")
 
 	r.until(migration.Done)
 	r.restarted("n7 n8")
@@ -164,13 +165,13 @@ func TestTheNextRackWaitsForHintsForALimitedTime(t *testing.T) {
 	r := byRack(t, stock, "a1 a1 a2 a2 a3")
 	r.nodes[4].hintsFor = []int{0, 2}
 	r.start()
-	r.stuckAt("n5 has yet to deliver its hints to n1", "n1 n2")
+	r.stuckOn(cause.Cause{Code: cause.HintsPending, Node: "n5", Others: "n1"}, "n1 n2")
 
 	r.nodes[4].hintsFor = []int{2}
-	r.stuckAt("n5 has yet to deliver its hints to n3", "n3+n4")
+	r.stuckOn(cause.Cause{Code: cause.HintsPending, Node: "n5", Others: "n3"}, "n3+n4")
 
 	r.w.Log.Clock.Advance(8 * time.Minute)
-	r.stuckAt("hints to n3", "")
+	r.stuckOn(cause.Cause{Code: cause.HintsPending, Others: "n3"}, "")
 	r.w.Log.Clock.Advance(2 * time.Minute)
 	r.until(migration.Done)
 }
@@ -179,17 +180,17 @@ func TestAListOfHintsThatIsCutHoldsTheNextRack(t *testing.T) {
 	r := byRack(t, stock, "a1 a1 a2 a2 a3")
 	r.nodes[4].hintsFor = slices.Repeat([]int{3}, 16)
 	r.start()
-	r.stuckAt("n5 has yet to deliver its hints to many nodes", "n1 n2")
+	r.stuckOn(cause.Cause{Code: cause.HintsPending, Node: "n5", Others: "many nodes"}, "n1 n2")
 }
 
 func TestARackWaitsOnceForItsRepairsAndRestartsTheOtherNodesFirst(t *testing.T) {
 	r := byRack(t, stock, "a1 a1 a1 a1 a2 a3")
 	r.nodes[5].works = []*agentv1.Work{{Kind: "repair", Participants: [][]byte{member(0).Address, member(1).Address, member(2).Address}}}
 	r.start()
-	r.stuckAt("can end a repair", "n4")
+	r.stuckOn(cause.Cause{Code: cause.RepairRuns}, "n4")
 
 	r.w.Log.Clock.Advance(10 * time.Minute)
-	r.stuckAt("a restart of n6", "n1+n2 n3 n5")
+	r.stuckOn(cause.Cause{Code: cause.RepairRuns, Node: "n6"}, "n1+n2 n3 n5")
 }
 
 func TestAFailureLetsNoFurtherNodeOfTheRackBegin(t *testing.T) {
@@ -202,7 +203,7 @@ func TestAFailureLetsNoFurtherNodeOfTheRackBegin(t *testing.T) {
 func TestANewKeyspaceThatIgnoresRacksNarrowsARun(t *testing.T) {
 	r := byRack(t, stock, "a1 a1 a2 a2 a3 a3")
 	r.start()
-	r.until("n2 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n2"})
 
 	r.keyspaces["orders"] = "3"
 	r.until(migration.Done)

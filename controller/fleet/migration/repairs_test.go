@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -30,7 +31,7 @@ func TestARestartWaitsOnlyForTheRepairsOfItsNode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := whileWorking(t, c.work)
-			r.stuckAt("a restart of "+c.held+" can end a repair", c.restarts)
+			r.stuckOn(cause.Cause{Code: cause.RepairRuns, Node: c.held}, c.restarts)
 
 			r.nodes[2].works = nil
 			r.until(migration.Done)
@@ -44,12 +45,12 @@ func TestEachRestartWaitsForRepairsAsLongAsThePlanSays(t *testing.T) {
 		t.Errorf("the plan: got %q, want %q in it", got, want)
 	}
 
-	r.until("a restart of n1")
+	r.untilCause(cause.Cause{Code: cause.RepairRuns, Node: "n1"})
 	r.w.Log.Clock.Advance(8 * time.Minute)
-	r.stuckAt("a restart of n1", "")
+	r.stuckOn(cause.Cause{Code: cause.RepairRuns, Node: "n1"}, "")
 
 	r.w.Log.Clock.Advance(2 * time.Minute)
-	r.stuckAt("a restart of n2", "n1")
+	r.stuckOn(cause.Cause{Code: cause.RepairRuns, Node: "n2"}, "n1")
 }
 
 func TestOtherStreamsHoldEveryRestartWithoutALimit(t *testing.T) {

@@ -11,11 +11,13 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -260,6 +262,38 @@ func (r *ring) stuckAt(text, restarts string) {
 		r.turn()
 	}
 	r.until(text)
+	r.restarted(restarts)
+}
+
+// untilCause runs until the migration waits for a cause with the fields that want has set. Its Node is the node's ID.
+func (r *ring) untilCause(want cause.Cause) {
+	r.t.Helper()
+	fits := func(got, want string) bool { return want == "" || got == want }
+	isWanted := func(x migration.Reason) bool {
+		c := x.Cause
+		return c.Code == want.Code && fits(resource.Last(c.Node), want.Node) && fits(c.Name, want.Name) &&
+			fits(c.Others, want.Others) && fits(c.Client, want.Client) && fits(c.Detail, want.Detail)
+	}
+
+	for range 150 {
+		if slices.ContainsFunc(r.status().Awaits, isWanted) {
+			return
+		}
+		r.turn()
+	}
+
+	m := r.status()
+	r.t.Fatalf("got the state %s (%s) and the waits %+v, want the cause %+v", m.State, m.Note, m.Awaits, want)
+}
+
+// stuckOn waits for a cause, and checks that no node restarts from then on.
+func (r *ring) stuckOn(want cause.Cause, restarts string) {
+	r.t.Helper()
+	r.untilCause(want)
+	for range 6 {
+		r.turn()
+	}
+	r.untilCause(want)
 	r.restarted(restarts)
 }
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -42,7 +43,7 @@ func TestPodsGetLoginsOnlyAfterAWatchAndGrants(t *testing.T) {
 
 	r.start()
 	r.answer()
-	r.stuckAt("has a new role", "")
+	r.stuckOn(cause.Cause{Code: cause.RoleWithoutRights}, "")
 	r.stuckAt("before the pods ask for logins", "")
 }
 
@@ -55,7 +56,7 @@ func TestTimeWithoutAListOfClientsIsNoQuietPeriod(t *testing.T) {
 	}
 
 	r.nodes[0].clientsUnseen = ""
-	r.until("watching the clients")
+	r.untilCause(cause.Cause{Code: cause.QuietPeriod})
 }
 
 func TestWhatKeepsARingFromBeingSecured(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -91,7 +92,7 @@ func TestARingWithLoginsGetsItsRolesBeforeItsFirstRestart(t *testing.T) {
 		r.turn()
 	}
 
-	r.until("n2 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n2"})
 	r.wantRelays("n2 n3")
 	r.answer()
 	r.wantRelays("")
@@ -115,7 +116,7 @@ func TestAgentsGetTimeToUseTheirNewLogin(t *testing.T) {
 	}
 
 	r.w.Log.Clock.Advance(3 * time.Minute)
-	r.stuckAt("n1 cannot list its clients", "")
+	r.stuckOn(cause.Cause{Code: cause.ClientsUnlisted, Node: "n1"}, "")
 }
 
 func TestARingWithoutLoginsNeedsNoRelay(t *testing.T) {
@@ -129,7 +130,7 @@ func TestARollbackEndsTheRelays(t *testing.T) {
 	r := withLogins(t, stockWithLogins, "a1 a2 a3")
 	r.start()
 	r.replicate()
-	r.until("n2 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n2"})
 
 	r.must(r.set(migration.Back, nil, nil))
 	r.wantRelays("")
@@ -149,7 +150,7 @@ func TestPodsGetTheirRolesBeforeTheFirstPatch(t *testing.T) {
 	r.makePods(r.nodes...)
 	r.start()
 	r.replicate()
-	r.until("ready for the patch")
+	r.untilCause(cause.Cause{Code: cause.AwaitsPatch})
 	r.wantRelays("n1 n2 n3")
 }
 
@@ -205,10 +206,10 @@ func TestRacksAreAcceptedBeforeTheAgentsHaveALogin(t *testing.T) {
 
 			r.start()
 			r.replicate()
-			r.stuckAt("cannot tell yet whether a restart is an outage", "")
+			r.stuckOn(cause.Cause{Code: cause.OutageUnknown}, "")
 
 			giveLogin()
-			r.until("n6 restarts")
+			r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n6"})
 			r.turn()
 			if got := r.batches(); got != c.want {
 				t.Errorf("batches: got %q, want %q", got, c.want)
@@ -256,10 +257,10 @@ func TestEachOutageThatThePlanCouldNotKnowNeedsItsOwnConsent(t *testing.T) {
 	r.stuckAt("queries on cache", "")
 
 	r.must(r.set(migration.Resume, nil, nil))
-	r.stuckAt("logins can fail while n1 restarts", "")
+	r.stuckOn(cause.Cause{Code: cause.LoginsFail, Node: "n1"}, "")
 
 	r.must(r.set(migration.Resume, nil, nil))
-	r.until("n2 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n2"})
 }
 
 func TestARunHoldsBeforeAnOutageOfLoginsThatItsPlanHasNotNamed(t *testing.T) {
@@ -268,7 +269,7 @@ func TestARunHoldsBeforeAnOutageOfLoginsThatItsPlanHasNotNamed(t *testing.T) {
 
 	r.keyspaces["system_auth"] = "1" // no agent has read that yet
 	r.start()
-	r.stuckAt("logins can fail while n1 restarts", "")
+	r.stuckOn(cause.Cause{Code: cause.LoginsFail, Node: "n1"}, "")
 
 	r.keyspaces["system_auth"] = "a:3"
 	r.until(migration.Done)

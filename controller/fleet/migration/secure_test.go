@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -59,13 +60,13 @@ func TestAClientThatAvoidsTheCanaryHoldsTheOtherNodes(t *testing.T) {
 		t.Error("a file got logins before its gate held")
 	}
 	n1.clients = sessions("shop", 1)
-	r.stuckAt("a second program at that address", "")
+	r.stuckOn(cause.Cause{Code: cause.SecondClient}, "")
 	n1.clients = sessions("late", 2)
-	r.stuckAt("has a new role", "")
+	r.stuckOn(cause.Cause{Code: cause.RoleWithoutRights}, "")
 	n1.clients, n3.clientsUnseen = sessions("cassandra", 2), "no login"
-	r.stuckAt("n3 cannot list its clients", "")
+	r.stuckOn(cause.Cause{Code: cause.ClientsUnlisted, Node: "n3"}, "")
 	n3.clientsUnseen = ""
-	r.stuckAt("the role that is to be retired", "n2 n3")
+	r.stuckOn(cause.Cause{Code: cause.UsesDefaultRole}, "n2 n3")
 	if w, err := r.sendLogins("ada"); err != nil || w.Retire {
 		t.Errorf("while a client uses cassandra: %+v, %v", w, err)
 	}
@@ -73,7 +74,7 @@ func TestAClientThatAvoidsTheCanaryHoldsTheOtherNodes(t *testing.T) {
 	if w := r.answer(); !w.Retire || w.KeepAccess || !w.WasOpen {
 		t.Errorf("last work: %+v", w)
 	}
-	r.stuckAt("n2 has not refused the default password", "")
+	r.stuckOn(cause.Cause{Code: cause.NotRefused, Node: "n2", Name: "the default password of cassandra"}, "")
 	if w, err := r.sendLogins("ada"); err != nil || w.IsFirst || w.WasOpen {
 		t.Errorf("after the last work: got %+v and %v, want work that gives no application all keyspaces", w, err)
 	}
@@ -97,14 +98,14 @@ func TestEachDatacenterHasItsOwnCanary(t *testing.T) {
 	r.relist()
 	r.start()
 	r.answer()
-	r.until("watching the clients")
+	r.untilCause(cause.Cause{Code: cause.QuietPeriod})
 	r.restarted("n1 n3")
 	if !r.waitsFor("client-avoids-canary") {
 		t.Errorf("during the watch: got %v, want the client of dc2 named", r.status().Awaits)
 	}
 	r.w.Log.Clock.Advance(time.Minute)
-	r.until("n2 restarts")
-	r.stuckAt("avoids n3", "n2")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n2"})
+	r.stuckOn(cause.Cause{Code: cause.AvoidsCanary, Node: "n3"}, "n2")
 }
 
 func TestARingOfOneNeedsTheOperatorsWordForEachClient(t *testing.T) {
@@ -115,7 +116,7 @@ func TestARingOfOneNeedsTheOperatorsWordForEachClient(t *testing.T) {
 	r.nodes[0].clients = sessions("anonymous", 1)
 	r.start()
 	r.answer()
-	r.stuckAt("uses only n1", "n1")
+	r.stuckOn(cause.Cause{Code: cause.UsesOneNode, Node: "n1"}, "n1")
 	r.must(r.set(migration.Resume, []string{"10.4.0.17"}, nil))
 	r.answer()
 	r.until(migration.Done)

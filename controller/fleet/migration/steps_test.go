@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
@@ -75,7 +76,7 @@ func restartingFirstNode(t *testing.T, size int) *ring {
 	r.nodes[0].takes = 1000
 
 	r.start()
-	r.until("n1 restarts")
+	r.untilCause(cause.Cause{Code: cause.Restarting, Node: "n1"})
 	r.turn()
 	r.turn()
 	return r

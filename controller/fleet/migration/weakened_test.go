@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -136,7 +137,7 @@ func TestNoRestartWeakensANodeUnasked(t *testing.T) {
 	r.start()
 
 	r.nodes[1].file = stock
-	r.stuckAt("n2 would restart without internode-tls", "n1")
+	r.stuckOn(cause.Cause{Code: cause.WouldWeaken, Node: "n2"}, "n1")
 	r.must(r.set(migration.Abort, nil, nil))
 	if got := r.plan().Blockers; len(got) != 1 || got[0].Code != "would-weaken" {
 		t.Errorf("got the blockers %v, want would-weaken", got)
@@ -161,7 +162,7 @@ func TestAPlainRestartDoesNotSplitTheRing(t *testing.T) {
 	r.turn()
 	r.start()
 
-	r.stuckAt("n1 would be cut off from n2", "")
+	r.stuckOn(cause.Cause{Code: cause.PeerCutOff, Node: "n2", Others: "n1"}, "")
 }
 
 func TestAColleagueTakesOverWithoutLosingProgress(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -37,7 +38,7 @@ func TestAMigrationOutsideItsWindowWritesNothing(t *testing.T) {
 	r.spec.Goal = migration.Restart
 	r.openWindowIn(2 * time.Hour)
 	r.start()
-	r.stuckAt("outside of its windows", "")
+	r.stuckOn(cause.Cause{Code: cause.OutsideWindows}, "")
 
 	if got := r.entriesInAnHour(); got != 0 {
 		t.Errorf("entries in an hour: got %d, want 0", got)
@@ -54,10 +55,10 @@ func TestAGateThatHoldsAPassAsksNothingOutsideTheWindow(t *testing.T) {
 	r.nodes[1].handshakeError = "unknown ca"
 	r.openWindowIn(0)
 	r.start()
-	r.stuckAt("n2 failed a mutual handshake", "n1 n2 n3")
+	r.stuckOn(cause.Cause{Code: cause.HandshakeFailed, Node: "n2"}, "n1 n2 n3")
 
 	r.w.Log.Clock.Advance(time.Hour)
-	r.stuckAt("outside of its windows", "")
+	r.stuckOn(cause.Cause{Code: cause.OutsideWindows}, "")
 	if got := r.entriesInAnHour(); got != 0 {
 		t.Errorf("entries in an hour: got %d, want 0", got)
 	}
@@ -74,14 +75,14 @@ func TestAQuietPeriodGoesOnOutsideTheWindow(t *testing.T) {
 	r.spec.Quiet = 12 * time.Minute
 	r.openWindowIn(2 * time.Hour)
 	r.start()
-	r.stuckAt("watching the clients for 12m ", "")
+	r.stuckOn(cause.Cause{Code: cause.QuietPeriod, Name: "12m"}, "")
 
 	for range 3 {
 		r.w.Log.Clock.Advance(5 * time.Minute)
 		r.turn()
 		r.turn()
 	}
-	r.stuckAt("outside of its windows", "")
+	r.stuckOn(cause.Cause{Code: cause.OutsideWindows}, "")
 	if got := r.entriesInAnHour(); got != 0 {
 		t.Errorf("entries in an hour after the quiet period: got %d, want 0", got)
 	}

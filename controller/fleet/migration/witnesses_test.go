@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -83,7 +84,7 @@ func TestARestartNeedsAnAnswerOfEachWitness(t *testing.T) {
 	r := restartingRing(t, func(r *ring) { r.nodes[8].cannotWatch = true })
 
 	r.nodes[8].isSilent = true
-	r.stuckAt("waiting for the agents", r.restarts[0])
+	r.stuckOn(cause.Cause{Code: cause.Checking}, r.restarts[0])
 }
 
 func TestTheFirstRestartOfAPassNeedsAnAnswerOfEachNode(t *testing.T) {
@@ -92,7 +93,7 @@ func TestTheFirstRestartOfAPassNeedsAnAnswerOfEachNode(t *testing.T) {
 	r.spec.Goal, r.nodes[8].isSilent = migration.Restart, true
 
 	r.start()
-	r.stuckAt("waiting for the agents", "")
+	r.stuckOn(cause.Cause{Code: cause.Checking}, "")
 }
 
 func TestAnObjectionStandsUntilItsNodeIsAskedAgain(t *testing.T) {
