@@ -3,10 +3,10 @@ package approval
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -52,6 +52,6 @@ func waitOf(a Approval) health.Condition {
 			Fix("only the requester can complete it, with {}", "csm approval fetch "+id).Via(health.OpenApprovals)
 	}
 	return approvalPending.On(a.Name, "request %s waits for approval by a security officer until %s",
-		id, a.ExpireTime.UTC().Format(time.RFC3339)).From(a.CreateTime).
+		id, duration.FormatTime(a.ExpireTime)).From(a.CreateTime).
 		Fix("review it with {}, then approve or deny it", "csm approval get "+id).Via(health.OpenApprovals)
 }

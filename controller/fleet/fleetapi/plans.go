@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/internal/listener"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -29,7 +30,7 @@ func FreezePlans(a *rest.API, noun string, version func(ctx context.Context, nam
 		p.Add("no agent in this scope starts a change until the freeze is lifted")
 		p.Add("a change in progress finishes, or is rolled back, within 30 s")
 		if until := rest.BodyOf[rest.Why](c).Until; !until.IsZero() {
-			p.Add("the freeze ends at %s", until.UTC().Format(time.RFC3339))
+			p.Add("the freeze ends at %s", duration.FormatTime(until))
 		}
 		p.Version, err = version(ctx, c.Name)
 		return err
@@ -208,7 +209,7 @@ func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) e
 			certificates++
 		}
 		if e.Kind != "certificate" || certificates <= maxPlannedCertificates {
-			p.Add("%s expires %s", describeExpiry(e), e.NotAfter.UTC().Format(time.RFC3339))
+			p.Add("%s expires %s", describeExpiry(e), duration.FormatTime(e.NotAfter))
 		}
 	}
 	if more := certificates - maxPlannedCertificates; more > 0 {
@@ -217,7 +218,7 @@ func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) e
 
 	return s.describeStores(ctx, c.Name, p, func(n fleet.Node, store fleet.Store) {
 		if !store.NotAfter.IsZero() && n.State != record.Revoked {
-			p.Add("%s/%s expires %s", resource.Short(n.Name), resource.Last(store.Name), store.NotAfter.UTC().Format(time.RFC3339))
+			p.Add("%s/%s expires %s", resource.Short(n.Name), resource.Last(store.Name), duration.FormatTime(store.NotAfter))
 		}
 	})
 }

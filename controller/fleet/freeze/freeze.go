@@ -1,7 +1,9 @@
 package freeze
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -114,7 +117,7 @@ func CheckSystemNotFrozen(ctx context.Context, q state.Querier, now time.Time) e
 func (z *Freeze) Refusal() error {
 	e := fault.New(fault.Refused, "frozen", "%s is frozen since %s by %s: %s", z.Scope, z.Since.Format(time.RFC3339), z.Actor, z.Reason)
 	if !z.Until.IsZero() {
-		return e.Do("it ends at %s, or lift it with `%s`", z.Until.Format(time.RFC3339), UnfreezeCommand(z.Scope))
+		return e.Do("it ends at %s, or lift it with `%s`", duration.FormatTime(z.Until), UnfreezeCommand(z.Scope))
 	}
 	return e.Do("lift it with `%s` when it is no longer needed", UnfreezeCommand(z.Scope))
 }
@@ -161,7 +164,10 @@ func At(ctx context.Context, q state.Querier, name string, now time.Time) (*Free
 }
 
 // Describe describes the freeze in one sentence.
-func (z *Freeze) Describe() string { return fault.From(z.Refusal()).Message }
+func (z *Freeze) Describe() string {
+	return fmt.Sprintf("%s is frozen since %s by %s: %s", cmp.Or(resource.Short(z.Scope), resource.Last(z.Scope)),
+		duration.FormatTime(z.Since), resource.ActorName(z.Actor), z.Reason)
+}
 
 // Remedy explains how to lift the freeze.
 func (z *Freeze) Remedy() string { return fault.From(z.Refusal()).Remedy }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -62,7 +63,8 @@ func (s span) notice(cluster string) health.Condition {
 	}
 
 	e := s.worstExposure()
-	return notice.On(cluster, "between %s and %s, %s ran without required protections (%s): %s", formatTime(s.first), formatTime(s.last),
+	return notice.On(cluster, "between %s and %s, %s ran without required protections (%s): %s",
+		duration.FormatTime(s.first), duration.FormatTime(s.last),
 		names, strings.Join(s.exposed, ", "), e.Risk).From(s.first).
 		Fix(e.Advice+"; then run {}", "csm protection dismiss "+resource.Last(cluster)+" --reason ...").Via(health.DismissReopenings)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -85,8 +86,6 @@ func cause(code, remedy, format string, args ...any) []FailureCause {
 	return []FailureCause{{Code: code, Message: fmt.Sprintf(format, args...), Remedy: remedy}}
 }
 
-func date(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
-
 func checkIssuance(e evidence) []FailureCause {
 	switch {
 	case e.refusal != nil && e.refusal.Remedy != "":
@@ -95,7 +94,7 @@ func checkIssuance(e evidence) []FailureCause {
 		return cause(e.refusal.Reason, "change the policy or template that refuses it, or the node's names", "%s", e.refusal.Message)
 	case !e.newNotAfter.After(e.store.notAfter) && e.newNotAfter.Equal(e.issuerEnd):
 		return cause("issuer-expiring", "renew the issuer (`csm ca list` shows it), or move to another CA with `csm rotation plan`",
-			"the issuer expires on %s, so a new certificate would be valid no longer than the installed one", date(e.newNotAfter))
+			"the issuer expires on %s, so a new certificate would be valid no longer than the installed one", duration.FormatTime(e.newNotAfter))
 	}
 	return nil
 }
@@ -134,7 +133,7 @@ func checkAgent(e evidence) []FailureCause {
 	if e.node.Agent.Connected || e.node.Agent.Pushed && away < grace {
 		return nil
 	}
-	return cause("agent-away", "run `csm-agent doctor` on the node", "the agent has been disconnected since %s", date(e.now.Add(-away)))
+	return cause("agent-away", "run `csm-agent doctor` on the node", "the agent has been disconnected since %s", duration.FormatTime(e.now.Add(-away)))
 }
 
 func checkNodeDisk(e evidence) []FailureCause {
@@ -173,5 +172,5 @@ func checkControllerDisks(e evidence) []FailureCause {
 		return nil
 	}
 	return cause("controller-disks-full", "free or add disk space on the controllers; see `csm inventory forecast capacity`",
-		"at their current growth, the disks of all controllers are full on %s", date(e.disksFull))
+		"at their current growth, the disks of all controllers are full on %s", duration.FormatTime(e.disksFull))
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 )
 
 const (
@@ -51,7 +52,7 @@ func findings(planned []Schedule, runs []Run, now time.Time) (out []health.Condi
 			}
 			if now.Sub(since) > missed*s.every {
 				out = append(out, drillOverdue.On("system", "the drill %s is to run every %s, and did not since %s",
-					k.Name, s.every, since.Format(time.DateOnly)).
+					k.Name, duration.Format(s.every), since.Format(time.DateOnly)).
 					From(since).Fix("{} shows what holds it", "csm system drill run "+k.Name+" --dry-run"))
 			}
 		}

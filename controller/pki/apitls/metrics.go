@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -65,7 +66,7 @@ func (p *Port) conditions(controller string) (out []health.Condition) {
 		return out
 	}
 	const remedy = "replace the file api_tls.certificate, or set api_tls.authority to a CA that can sign and restart"
-	switch left, end := p.Clock.Until(cert.NotAfter), cert.NotAfter.UTC().Format(time.RFC3339); {
+	switch left, end := p.Clock.Until(cert.NotAfter), duration.FormatTime(cert.NotAfter); {
 	case left <= 0:
 		out = append(out, certificateExpires.On(name, "the certificate of the API port expired at %s", end).As(health.Error).Do(remedy))
 	case left < min(expiryWarning, cert.NotAfter.Sub(cert.NotBefore)/4):

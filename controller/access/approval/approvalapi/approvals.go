@@ -176,7 +176,7 @@ func (s *api) decisions() {
 	s.Dangerous(rest.Danger{Describe: func(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 		a, err := s.visible(ctx, c.Name)
 		p.Version = a.Plan.Hash
-		p.Add("%s may %s %s, once", a.Requester, a.Plan.Verb, a.Plan.Name)
+		p.Add("%s may %s %s, once", resource.ActorName(a.Requester), a.Plan.Verb, a.Plan.Name)
 		if a.Reason != "" {
 			p.Add("their reason: %s", a.Reason)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -128,7 +129,7 @@ func (s *api) describeRules(ctx context.Context, c *rest.Call, p *plan.Plan) err
 		p.Action = plan.RelaxApprovals
 		p.Add("one approver is enough from now on")
 	}
-	p.Add("approvals expire after %s", next.ExpireAfter)
+	p.Add("approvals expire after %s", duration.Format(next.ExpireAfter))
 	return nil
 }
 

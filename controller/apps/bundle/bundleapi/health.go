@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -96,7 +97,7 @@ func leakConditions(open []Bundle) (out []health.Condition) {
 				id := resource.Last(b.Name)
 				at[b.Cluster] = len(out)
 				out = append(out, bundleLeaked.On(b.Cluster, "the leaked version %d of the bundle %s works for anyone who has it, until %s",
-					v.Number, id, v.ExpireTime.UTC().Format(time.RFC3339)).
+					v.Number, id, duration.FormatTime(v.ExpireTime)).
 					Fix("restart the application with the new file, then run {}", fmt.Sprintf("csm bundle revoke %s --version %d", id, v.Number)).
 					Via(health.OpenBundle.On(b.Name)))
 			}
@@ -112,7 +113,7 @@ func expiryOf(b Bundle, now time.Time) (c health.Condition, due bool) {
 		return c, false
 	}
 	c = bundleExpires.On(b.Name, "the bundle %s expires at %s, and its open sessions end then", resource.Last(b.Name),
-		b.ExpireTime.UTC().Format(time.RFC3339))
+		duration.FormatTime(b.ExpireTime))
 	return c.From(b.RenewTime).WorstIf(b.ExpireTime.Sub(now) < b.ExpireTime.Sub(b.RenewTime)/3), true
 }
 

@@ -96,7 +96,7 @@ func (s api) routes() {
 func (s api) describeRevoke(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	found, err := s.get(ctx, c.Name)
 	if err == nil {
-		p.Add("%s loses the role %q", found.Body.Requester, found.Body.Role)
+		p.Add("%s loses the role %q", resource.ActorName(found.Body.Requester), found.Body.Role)
 	}
 	return err
 }
@@ -120,7 +120,7 @@ func (s api) describe(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	if err != nil {
 		return err
 	}
-	p.Add("%s gets the role %q for %s: %s", ask.Requester, ask.Role, ask.Duration, ask.Reason)
+	p.Add("%s gets the role %q for %s: %s", resource.ActorName(ask.Requester), ask.Role, ask.Duration, ask.Reason)
 	var permissions []string
 	for _, line := range ring.Access(ask.Role) {
 		p.Version += line + "\n"

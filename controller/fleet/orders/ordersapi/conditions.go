@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -138,7 +139,7 @@ func judgeShortChains(cluster string, all []orders.ShortChain, now time.Time) []
 	first := ending[0]
 	ca := resource.Last(first.Authority)
 	c := endingChain.On(cluster, "a CA of %s expires at %s, and with it the chain of %s (nodes with such a chain: %d)", ca,
-		first.End.UTC().Format(time.RFC3339), resource.Last(first.Node), len(ending)).WorstIf(first.End.Sub(now) <= health.LeafError)
+		duration.FormatTime(first.End), resource.Last(first.Node), len(ending)).WorstIf(first.End.Sub(now) <= health.LeafError)
 	return []health.Condition{c.Fix("if it is an intermediate, have it renewed, and run {}; otherwise have the nodes' next orders signed by another CA",
 		"csm ca answer "+ca+" issuing.pem").Via(health.OpenOrders.On(first.Authority))}
 }
@@ -152,7 +153,7 @@ func judgeCross(cluster string, all []orders.ShortChain, now time.Time) []health
 
 	first := ending[0]
 	c := endingCross.On(cluster, "from %s, clients that rely on the cross-certificate of %s refuse %s (nodes with such a chain: %d)",
-		first.End.UTC().Format(time.RFC3339), resource.Last(first.Authority), resource.Last(first.Node), len(ending)).
+		duration.FormatTime(first.End), resource.Last(first.Authority), resource.Last(first.Node), len(ending)).
 		WorstIf(first.End.Sub(now) <= health.LeafError)
 	return []health.Condition{c.Fix("run {} for each such node; enclose a new cross-certificate in the answers, or none if all clients "+
 		"trust the pinned root", "csm node renew "+resource.Short(first.Node)).Via(health.RenewNode.On(first.Node))}
@@ -244,7 +245,7 @@ func deadline(all []orders.Order) string {
 	if o.StoreExpires.IsZero() {
 		return " (" + resource.Last(o.Node) + " has no certificate yet)"
 	}
-	return " (the first certificate expires at " + o.StoreExpires.UTC().Format(time.RFC3339) + ")"
+	return " (the first certificate expires at " + duration.FormatTime(o.StoreExpires) + ")"
 }
 
 // judgeRevocations returns one condition for each node, with all its certificates that the leader has failed to revoke.
@@ -262,7 +263,7 @@ func judgeRevocations(all []orders.Order) (out []health.Condition) {
 		out = append(out, notRevoked.On(node, "certificates of %s that are revoked in CSM, but not at %s: %s; %s", resource.Short(node),
 			resource.Last(last.Authority), strings.Join(ids, ", "), last.Problem).
 			Fix("revoke them at that CA; {} shows a serial number. This notice ends when the last one expires, at "+
-				last.NotAfter.UTC().Format(time.RFC3339), "csm certificate get "+hex.EncodeToString(last.Leaf)))
+				duration.FormatTime(last.NotAfter), "csm certificate get "+hex.EncodeToString(last.Leaf)))
 	}
 	return out
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 )
 
 // BackupSettings say where and when the controller that answers writes backups.
@@ -93,7 +94,7 @@ func (s *api) describeSettings(ctx context.Context, c *rest.Call, p *plan.Plan) 
 	if next.Every == 0 {
 		p.Add("backups go to %s, and are made only on request", next.To)
 	} else {
-		p.Add("backups go to %s every %s; the first starts now, unless a recent one is there", next.To, next.Every)
+		p.Add("backups go to %s every %s; the first starts now, unless a recent one is there", next.To, duration.Format(next.Every))
 	}
 	if next.Keep > 0 {
 		p.Add("CSM keeps the newest %d, and deletes older ones", next.Keep)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -55,7 +56,7 @@ func (t *ExpiryTracker) storeConditions(ctx context.Context, announced map[uint6
 				Fix("run {} on the node, and repair the store", "csm-agent inspect"))
 		case cert.NotAfter.Sub(now) > health.LeafWarning:
 			out = append(out, nodeExpiry.On(node, "the certificate of store %s expires at %s",
-				store, cert.NotAfter.UTC().Format(time.RFC3339)).Run("csm why "+resource.Short(node)).Via(health.OpenNode))
+				store, duration.FormatTime(cert.NotAfter)).Run("csm why "+resource.Short(node)).Via(health.OpenNode))
 		}
 	}
 	return out, err

@@ -1,9 +1,8 @@
 package doctor
 
 import (
-	"time"
-
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 )
 
 func noQuorum(f Facts, _ Limits) []Finding {
@@ -58,6 +57,6 @@ func gracePeriod(f Facts, _ Limits) []Finding {
 	}
 	return []Finding{{Severity: Info, Code: "grace", Check: health.CheckAgents, Resource: "system", Subject: "system",
 		Message: "agents may renew identities that expired however long ago, until " +
-			g.Until.Format(time.RFC3339) + ": " + g.Reason,
+			duration.FormatTime(g.Until) + ": " + g.Reason,
 		Next: "csm system grace --end --reason WHY"}}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -119,13 +120,13 @@ func (s *api) checks() []Check {
 
 // identityCheck fails while agents and csm refuse this controller's certificate. No identity outlives the system CA.
 func identityCheck(leaf *x509.Certificate, now time.Time) Check {
-	c := Check{Name: "identity", Detail: "valid until " + leaf.NotAfter.UTC().Format(time.RFC3339)}
+	c := Check{Name: "identity", Detail: "valid until " + duration.FormatTime(leaf.NotAfter)}
 	switch {
 	case now.After(leaf.NotAfter):
-		c.Detail = "this controller's certificate expired at " + leaf.NotAfter.UTC().Format(time.RFC3339)
+		c.Detail = "this controller's certificate expired at " + duration.FormatTime(leaf.NotAfter)
 		c.Remedy = "start all controllers, and they renew it within a minute; see docs/runbooks/ca-expired.md"
 	case now.Before(leaf.NotBefore):
-		c.Detail = "this controller's certificate is not valid before " + leaf.NotBefore.UTC().Format(time.RFC3339)
+		c.Detail = "this controller's certificate is not valid before " + duration.FormatTime(leaf.NotBefore)
 		c.Remedy = "check the clocks; once they are right, it is renewed within a minute; see docs/runbooks/clock-wrong.md"
 	default:
 		c.OK = true

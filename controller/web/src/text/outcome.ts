@@ -1,4 +1,4 @@
-import { endangered } from './plain'
+import { endangered } from './plans'
 
 // By the verb at the end of an operation's path. Work that continues in the background is only "started".
 const outcomes: Record<string, string> = {

@@ -1,6 +1,6 @@
 import { List } from '@mantine/core'
 import type { ChangePlan } from '@/api'
-import { planTitle } from '@/text/plain'
+import { planTitle } from '@/text/plans'
 import { Notice } from './Notice'
 import { Prose } from './Prose'
 

@@ -1,7 +1,6 @@
 import { Link } from '@tanstack/react-router'
 import { createElement, Fragment } from 'react'
 import { capitalize } from '@/text/format'
-import { plainText } from '@/text/plain'
 import { Note } from './Page'
 import classes from './ui.module.css'
 
@@ -11,11 +10,7 @@ const markup = /(`[^`]+`|\bdocs\/[\w/-]+\.md(?:#[\w-]+)?)/
 export function Prose({ text, about }: { text: string; about?: string }) {
   // A first word with a digit or punctuation is a name, whose case matters. So are csm, and the name that the text is about.
   const sentence = /^(?!csm )[a-z]+(,|:? )/.test(text) && !text.startsWith(`${about} `) ? capitalize(text) : text
-  return createElement(
-    Fragment,
-    null,
-    ...sentence.split(markup).map((part, i) => (i % 2 ? marked(part) : plainText(part))),
-  )
+  return createElement(Fragment, null, ...sentence.split(markup).map((part, i) => (i % 2 ? marked(part) : part)))
 }
 
 function marked(part: string) {

@@ -1,5 +1,5 @@
 import type { Schemas } from '@/api'
-import { planTitle } from '@/text/plain'
+import { planTitle } from '@/text/plans'
 import { Status } from '@/ui/Status'
 
 export type Approval = Schemas['Approval']

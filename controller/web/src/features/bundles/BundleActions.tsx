@@ -4,7 +4,6 @@ import { api } from '@/api'
 import { can, useCan } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { lastId } from '@/text/names'
-import { plainText } from '@/text/plain'
 import { Action, optionalReasonField } from '@/ui/Action'
 import { BulkAction } from '@/ui/BulkAction'
 import { CodeBlock } from '@/ui/CodeBlock'
@@ -83,7 +82,7 @@ export function NextForOwner({ bundle: { name, next, renewalDue } }: { bundle: B
   )
   return (
     <Notice tone="warn" title={title}>
-      <Text>{plainText(next)}</Text>
+      <Text>{next}</Text>
     </Notice>
   )
 }

@@ -6,7 +6,6 @@ import { useFilters, useTenant } from '@/app/location'
 import { useHolds } from '@/session/permissions'
 import { capitalize } from '@/text/format'
 import { actorName, lastId, shortName } from '@/text/names'
-import { plainText } from '@/text/plain'
 import { Action, reasonField } from '@/ui/Action'
 import { type Columns, DataTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
@@ -45,7 +44,7 @@ const columns: Columns<Finding> = {
   Subject: ({ resource, label, evidence, source, observeTime, unconfirmed }) => (
     <div>
       <NameLink name={resource}>{label}</NameLink>
-      <Note>{plainText(evidence)}</Note>
+      <Note>{evidence}</Note>
       <Observed source={source} observeTime={observeTime} />
       {unconfirmed && <Note>Unconfirmed: {unconfirmed}</Note>}
     </div>

@@ -3,7 +3,6 @@ import { ClipboardCheck, RefreshCw } from 'lucide-react'
 import { api, type Schemas, useRead } from '@/api'
 import { useFilters, useTenant } from '@/app/location'
 import { label } from '@/text/format'
-import { plainText } from '@/text/plain'
 import { Action } from '@/ui/Action'
 import { DataTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
@@ -143,7 +142,7 @@ function Evidence({ profile, control, rules }: EvidenceProps) {
               evidence?.length
                 ? evidence.map((e) => (
                     <div key={e.resource}>
-                      {marks[e.result]} {e.label}: {plainText(e.detail ?? '')}
+                      {marks[e.result]} {e.label}: {e.detail}
                       <Observed source={e.source} observeTime={e.observeTime} />
                     </div>
                   ))
