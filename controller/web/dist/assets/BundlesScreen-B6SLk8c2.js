@@ -1,1 +1,0 @@
-import{Zc as e,lt as t,ut as r}from"./index-W_y5FoIw.js";import{n}from"./BundleTable-KcYtJHCm.js";var i=e();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};
