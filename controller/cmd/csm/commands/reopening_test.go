@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/internal/safety/safetytest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -57,7 +58,8 @@ func TestAReopeningLeavesSecurityEventsAndANotice(t *testing.T) {
 	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_KEPT)
 	start, end := restart.Format(time.RFC3339), u.w.Log.Clock.Now().UTC().Format(time.RFC3339)
 	u.prints(0, "audit search --security --action reopening.end -o json", start, end, "logins")
-	u.prints(0, "cluster get prod -o wide", "between "+start+" and "+end, "password hashes", "change the passwords", "csm protection dismiss prod")
+	period := "between " + duration.FormatTime(restart) + " and " + duration.FormatTime(u.w.Log.Clock.Now())
+	u.prints(0, "cluster get prod -o wide", period, "password hashes", "change the passwords", "csm protection dismiss prod")
 
 	u.prints(2, "protection dismiss prod")
 	u.prints(0, "protection dismiss prod --reason changed --dry-run")
