@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -49,7 +50,7 @@ func TestANodeWithoutAWayToReloadIsGivenTheTimeOfCassandrasOwnLook(t *testing.T)
 		t.Errorf("the claim lives for %s", left)
 	}
 	if v.Instance.Reload.Way != "poll" ||
-		!strings.Contains(v.Why, "wait for Cassandra's own look at them, at most until "+v.Instance.Reload.Until.Format(time.RFC3339)) {
+		!strings.Contains(v.Why, "wait for Cassandra's own look at them, at most until "+duration.FormatTime(v.Instance.Reload.Until)) {
 		t.Errorf("%+v, %s", v.Instance.Reload, v.Why)
 	}
 	if s := h.status(); s.Stores[0].Next.Reason != "poll-awaited" ||

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -35,7 +36,7 @@ func TestAClaimLivesForAsLongAsANodesFilesMayTakeToBeInForce(t *testing.T) {
 			t.Errorf("a node that needs %s: its claim lives for %s, not %s", within, got, want)
 		}
 		if words := "wait for Cassandra's own look at them, at most until " +
-			until.UTC().Format(time.RFC3339); !strings.Contains(v.Why, words) {
+			duration.FormatTime(until); !strings.Contains(v.Why, words) {
 			t.Errorf("why: %s", v.Why)
 		}
 		w.log.Clock.Advance(want - time.Second)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/supported"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // AgentSuspended is a consequence of a copied identity, or the decision of an operator.
@@ -28,7 +29,8 @@ var (
 func (n Node) membershipProblems() []problem {
 	switch {
 	case n.Released != nil:
-		return []problem{onlyBlocking("released", n.describe("the cluster was released by %s: %s", n.Released.Actor, n.Released.Reason).
+		by := resource.ActorName(n.Released.Actor)
+		return []problem{onlyBlocking("released", n.describe("the cluster was released by %s: %s", by, n.Released.Reason).
 			Do("to manage the ring again, create a cluster with another name and join its nodes to it"))}
 	case n.State == pending:
 		return []problem{onlyBlocking("not-joined", n.describe("no agent has joined yet").
@@ -52,7 +54,7 @@ func (n Node) membershipProblems() []problem {
 // time is no problem.
 func (n Node) stopProblems() (out []problem) {
 	if z := n.Frozen; z != nil && z.Until.IsZero() {
-		out = append(out, onlyBlocking("frozen", n.describe("frozen (%s) by %s: %s", z.Scope, z.Actor, z.Reason).
+		out = append(out, onlyBlocking("frozen", n.describe("frozen (%s) by %s: %s", z.Scope, resource.ActorName(z.Actor), z.Reason).
 			Fix("run {}", UnfreezeCommand(z.Scope)).Via(health.Unfreeze.On(z.Scope))))
 	}
 

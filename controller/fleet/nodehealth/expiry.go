@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -52,7 +53,7 @@ func (n Node) expiryConditions(now time.Time) (out []health.Condition) {
 			format = "the certificate of store %s expired at %s: do NOT restart Cassandra on this node"
 		}
 		renew, action := RenewCommand(n.Name, s.Foreign)
-		c := health.LeafExpires.On(n.Name, format, s.ID, formatTime(s.NotAfter)).WorstIf(left <= health.LeafError).
+		c := health.LeafExpires.On(n.Name, format, s.ID, duration.FormatTime(s.NotAfter)).WorstIf(left <= health.LeafError).
 			Fix("`csm why "+n.shortName()+"` says why; {} replaces it", renew).Via(action)
 		if f, blocked := n.blockerOf(s); blocked && n.isCondition(f) {
 			c.CausedBy = f.Code
@@ -72,7 +73,7 @@ func (n Node) escalateOverdue(all []health.Condition, now time.Time) {
 	for i, c := range all {
 		if c.Kind().StopsRenewal || slices.ContainsFunc(n.Findings, func(f Finding) bool { return f.Blocks && f.Code == c.Type }) {
 			all[i] = c.As(health.Error)
-			all[i].Message += "; renewal is overdue, and the certificate is valid until " + formatTime(n.Stores[overdue].NotAfter)
+			all[i].Message += "; renewal is overdue, and the certificate is valid until " + duration.FormatTime(n.Stores[overdue].NotAfter)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -84,7 +85,7 @@ func (n Node) explainAgent() string {
 		return n.Agent.Controller + ", which held the agent's stream, does not answer, " +
 			"and the agent has not come to another controller: files stay as they are"
 	case away:
-		return "the agent has been disconnected since " + formatTime(n.Agent.Transition) + ": files stay as they are"
+		return "the agent has been disconnected since " + duration.FormatTime(n.Agent.Transition) + ": files stay as they are"
 	case len(n.Stores) == 0:
 		return "the agent has found no keystore; `csm cluster readiness` says why"
 	}
@@ -97,9 +98,9 @@ func (n Node) explainClaim() string {
 		return ""
 	}
 
-	text := fmt.Sprintf("changing store %s since %s, at most until %s", c.Store, formatTime(c.Opened), formatTime(c.Expires))
+	text := fmt.Sprintf("changing store %s since %s, at most until %s", c.Store, duration.FormatTime(c.Opened), duration.FormatTime(c.Expires))
 	if !c.ReloadBy.IsZero() {
-		text += ": its files are written and wait for Cassandra's own look at them, at most until " + formatTime(c.ReloadBy)
+		text += ": its files are written and wait for Cassandra's own look at them, at most until " + duration.FormatTime(c.ReloadBy)
 	}
 	return text
 }
@@ -163,7 +164,7 @@ func (n Node) explainIdle(conditions []health.Condition, now time.Time) string {
 
 func (n Node) explainStop() string {
 	if z := n.Frozen; z != nil && !z.Until.IsZero() {
-		return fmt.Sprintf("frozen (%s) until %s by %s: %s", z.Scope, formatTime(z.Until), z.Actor, z.Reason)
+		return fmt.Sprintf("frozen (%s) until %s by %s: %s", z.Scope, duration.FormatTime(z.Until), resource.ActorName(z.Actor), z.Reason)
 	}
 	return firstSentence(n.stopProblems(), isObstacle)
 }
@@ -191,7 +192,7 @@ func (n Node) explainWait(conditions []health.Condition, turn Turn, now time.Tim
 	case refused >= 0:
 		s := n.Stores[refused]
 		return fmt.Sprintf("its agent refused to change store %s at %s, and will retry: %s",
-			s.ID, formatTime(s.Failure.Time), s.Failure.Detail)
+			s.ID, duration.FormatTime(s.Failure.Time), s.Failure.Detail)
 	case !n.hasPendingMove(now):
 		return cmp.Or(firstMessage(conditions), "installed; a neighbour has not proved it yet")
 	}

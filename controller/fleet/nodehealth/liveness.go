@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 )
 
 // The values of Node.Liveness. Only Running is good.
@@ -62,7 +63,7 @@ func (n Node) livenessProblems(now time.Time) []problem {
 	switch n.Liveness() {
 	case Unreachable:
 		since := cmp.Or(n.Agent.Transition, n.Agent.Joined)
-		c := agentAway.On(n.Name, "the agent has been disconnected since %s; its certificates are not renewed", formatTime(since)).
+		c := agentAway.On(n.Name, "the agent has been disconnected since %s; its certificates are not renewed", duration.FormatTime(since)).
 			From(since).Fix("run {} on the node: it names a stopped service, a wrong address, port or pin in agent.yaml, "+
 			"and a clock that is off", "csm-agent doctor")
 		return []problem{{Condition: c, expected: n.Claim != nil || now.Sub(since) < MaxAgentAbsence}}

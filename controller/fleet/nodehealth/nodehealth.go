@@ -101,8 +101,6 @@ func (n Node) shortName() string { return resource.Short(n.Name) }
 func (n Node) clusterID() string { return resource.Segment(n.Name, "clusters") }
 func (n Node) isManaged() bool   { return n.Agent.Mode == "manage" }
 
-func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
-
 // A problem is a condition, an obstacle, or both.
 type problem struct {
 	health.Condition
