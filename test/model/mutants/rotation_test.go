@@ -194,8 +194,8 @@ var rotationEdits = []edit{
 `, `		trusts = x.TrustsAfter
 `},
 	{sysGates, `if x.Leaf == want {`, `if x.Leaf == want || true {`},
-	{sysGates, `if x.Leaf == want {`, `if x.Leaf == want || x.Leaf == phases.Unknown {`},
-	{sysGates, `if x.Leaf == want {`, `if x.Leaf == want || x.Leaf == phases.Neither {`},
+	{sysGates, `if x.Leaf == want {`, `if x.Leaf == want || x.Leaf == "unknown" {`},
+	{sysGates, `if x.Leaf == want {`, `if x.Leaf == want || x.Leaf == "neither" {`},
 	{sysGates, `if !x.Stray || x.Leaf != wantedRoot(v.Phase) {`, `if true {`},
 	{sysGates, `for _, k := range []Kind{Controller, Agent} {`, `for _, k := range []Kind{Controller} {`},
 	{sysGates, `for _, k := range []Kind{Controller, Agent} {`, `for _, k := range []Kind{Agent} {`},
