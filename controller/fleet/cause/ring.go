@@ -5,7 +5,7 @@ const (
 		"A member without an agent cannot tell: `csm cluster join-command`"
 	startReporters = "let the agents of two members run beside a running Cassandra; `csm node get` says why one cannot list the ring"
 	addReporter    = "let the agents of two members run beside a running Cassandra; " +
-		"a ring with one agent: `csm node renew` moves that node without a rollout"
+		"a ring with one agent: `csm node renew NODE` moves that node without a rollout"
 )
 
 // The health of a ring, as its members report it.
@@ -42,6 +42,8 @@ var (
 	ChangingRanges = define("changing-ranges", "{node} is {state}", "wait until it is done: `nodetool status` on any node")
 	MemberDown     = define("member-down", "{node} is down as its peers see it",
 		"start it. Gone for good: `nodetool removenode`. Or bear it: a plan with `--max-unavailable 1`")
+	MemberUnreported = define("member-unreported", "no other node confirms that {node} is up",
+		"start Cassandra and its agent on the nodes where `csm node list` shows them missing")
 	Stopped   = define("stopped", "Cassandra is stopped on {node}", "start it")
 	AgentAway = define("agent-away", "the agent of {node} is not connected, so the node's state is unknown",
 		"start the agent, or see why it cannot reach a controller")

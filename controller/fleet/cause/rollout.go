@@ -9,9 +9,10 @@ const (
 
 // The state and the calendar of a rollout.
 var (
-	RolloutPaused = define("rollout-paused", "paused: {detail}", "`csm rollout resume` lets it go on")
+	RolloutPaused = define("rollout-paused", "paused: {detail}", "`csm rollout resume --reason ...`")
 	RolloutHalted = define("rollout-halted", "halted: {detail}",
-		"fix the node that failed, then run `csm rollout resume --reason ...`; to give up, use `csm rollout abort` or `csm rollout rollback`")
+		"fix the node that failed, then run `csm rollout resume --reason ...`; "+
+			"to give up, use `csm rollout abort --reason ...` or `csm rollout rollback --reason ...`")
 	RolloutAborting = define("rollout-aborting", "aborting: {detail}", "wait: the changes that have begun finish first")
 	RolloutEnded    = define("rollout-ended", "{state}: {detail}", "")
 

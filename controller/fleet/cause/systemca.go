@@ -9,7 +9,7 @@ const (
 
 // The state of a rotation of the system CA.
 var (
-	SystemFrozen       = define("system-frozen", "{detail}", "lift the freeze: `csm system unfreeze`").via(health.Unfreeze)
+	SystemFrozen       = define("system-frozen", "{detail}", "lift the freeze: `csm system unfreeze --reason ...`").via(health.Unfreeze)
 	SystemPaused       = define("system-paused", "an operator has paused it", "`csm rotation resume --system --reason ...`")
 	SystemCannotSign   = define("system-cannot-sign", "{detail}", "roll back and start again: `csm rotation rollback --system --reason ...`")
 	SystemRotationRuns = define("system-rotation-runs", "the rotation {name} is under way",
@@ -20,9 +20,10 @@ var (
 
 // The identities of the system. Readers put the identity's name before these messages. The state of a root is "new" or "previous".
 var (
-	ControllerUnseen = define("controller-unseen", "is not reached by any other controller",
-		"start it, or remove it if it is lost: `csm system remove {name} --reason ... --dry-run`")
-	NotConnectedSince  = define("not-connected-since", "has not connected since the rotation began", "start it")
+	ControllerUnseen = define("controller-unseen", "is not yet confirmed by another controller",
+		"wait a minute. If it is stopped, start it. If it is lost, remove it: `csm system remove {name} --reason ... --dry-run`")
+	NotConnectedSince = define("not-connected-since", "has not shown its certificate since the rotation began",
+		"wait a minute. If it is stopped, start it")
 	LacksBothRoots     = define("lacks-both-roots", "does not trust both roots yet", readItsLog)
 	LacksRoot          = define("lacks-root", "does not trust the {state} root yet", readItsLog)
 	RenewsIdentity     = define("renews-identity", "is renewing its certificate, which another controller must then verify", readItsLog)

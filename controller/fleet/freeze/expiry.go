@@ -42,19 +42,6 @@ func (e Expiry) Message(z Freeze) string {
 		e.First.Format(time.RFC3339), resource.Short(e.node))
 }
 
-// UnfreezeCommand is the command that lifts the freeze of a scope.
-func UnfreezeCommand(scope string) string {
-	switch record.ScopeKind(scope) {
-	case record.System:
-		return "csm system unfreeze"
-	case "tenant":
-		return "csm tenant unfreeze " + scope[len("tenants/"):]
-	case "cluster":
-		return "csm cluster unfreeze " + resource.Short(scope)
-	}
-	return "csm node unfreeze " + resource.Short(scope)
-}
-
 // ExpiringUnder finds the stores in a scope that CSM wrote and that would expire during a freeze.
 func ExpiringUnder(ctx context.Context, q state.Querier, scope string, z Freeze, now time.Time) (e Expiry, err error) {
 	limit := now.Add(openEndedHorizon)

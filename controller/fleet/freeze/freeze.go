@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -117,9 +118,9 @@ func CheckSystemNotFrozen(ctx context.Context, q state.Querier, now time.Time) e
 func (z *Freeze) Refusal() error {
 	e := fault.New(fault.Refused, "frozen", "%s is frozen since %s by %s: %s", z.Scope, z.Since.Format(time.RFC3339), z.Actor, z.Reason)
 	if !z.Until.IsZero() {
-		return e.Do("it ends at %s, or lift it with `%s`", duration.FormatTime(z.Until), UnfreezeCommand(z.Scope))
+		return e.Do("it ends at %s, or lift it with `%s`", duration.FormatTime(z.Until), nodehealth.UnfreezeCommand(z.Scope))
 	}
-	return e.Do("lift it with `%s` when it is no longer needed", UnfreezeCommand(z.Scope))
+	return e.Do("lift it with `%s` when it is no longer needed", nodehealth.UnfreezeCommand(z.Scope))
 }
 
 // ApplySetFreeze starts or lifts a freeze.

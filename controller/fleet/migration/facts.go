@@ -122,6 +122,9 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 		case "other-unproved":
 			r.Cause.Code = cause.Unverified
 		case memberDown:
+			if r.Cause.Code == cause.MemberUnreported {
+				continue
+			}
 			r.Cause.Case = cause.MemberMayBeGone
 			if r.Node != "" {
 				r.Cause.Case = cause.NodeMayBeGone

@@ -54,7 +54,7 @@ func (n Node) membershipProblems() []problem {
 // time is no problem.
 func (n Node) stopProblems() (out []problem) {
 	if z := n.Frozen; z != nil && z.Until.IsZero() {
-		out = append(out, onlyBlocking("frozen", n.describe("frozen (%s) by %s: %s", z.Scope, resource.ActorName(z.Actor), z.Reason).
+		out = append(out, onlyBlocking("frozen", n.describe("frozen (%s) by %s: %s", resource.Last(z.Scope), resource.ActorName(z.Actor), z.Reason).
 			Fix("run {}", UnfreezeCommand(z.Scope)).Via(health.Unfreeze.On(z.Scope))))
 	}
 

@@ -164,7 +164,7 @@ func (n Node) explainIdle(conditions []health.Condition, now time.Time) string {
 
 func (n Node) explainStop() string {
 	if z := n.Frozen; z != nil && !z.Until.IsZero() {
-		return fmt.Sprintf("frozen (%s) until %s by %s: %s", z.Scope, duration.FormatTime(z.Until), resource.ActorName(z.Actor), z.Reason)
+		return fmt.Sprintf("frozen (%s) until %s by %s: %s", resource.Last(z.Scope), duration.FormatTime(z.Until), resource.ActorName(z.Actor), z.Reason)
 	}
 	return firstSentence(n.stopProblems(), isObstacle)
 }

@@ -1,6 +1,7 @@
 package ring
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/netip"
@@ -213,7 +214,7 @@ func memberFrom(m Member, size int, sights viewGroups, known []enrolledNode) (Me
 			Doubt{"views-differ", cause.Cause{Code: cause.ViewsDiffer, Name: m.HostID, Node: m.Address, Others: shortNameList(see), Detail: shortNameList(lack)}})
 	}
 	if size > 1 && len(see) == 0 {
-		doubts = append(doubts, Doubt{"few-views", cause.Cause{Code: cause.MemberUnconfirmed, Node: m.Address}})
+		doubts = append(doubts, Doubt{"few-views", cause.Cause{Code: cause.MemberUnconfirmed, Node: cmp.Or(m.Node, m.Address)}})
 	}
 	m.Up, m.State = worstStatus(sights, m, size)
 	return m, doubts

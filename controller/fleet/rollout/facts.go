@@ -267,6 +267,8 @@ func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
 		case f.Spec.isAutomatic() && known && n.Agent == record.Revoked && (!m.Up || slices.Contains(f.Spec.Aside, m.HostID)):
 		case m.State != "normal" && m.State != "unknown" && !f.Spec.waives("ring-"+m.State):
 			f.Unsettled = append(f.Unsettled, reason("ring-"+m.State, cause.ChangingRanges))
+		case !m.Up && m.State == "unknown": // no witness has reported it, so it may be up
+			f.Down = append(f.Down, reason("member-down", cause.MemberUnreported))
 		case !m.Up:
 			f.Down = append(f.Down, reason("member-down", cause.MemberDown))
 		case known && !n.Running:

@@ -72,7 +72,9 @@ func withObstacles(reasons []Reason, kind string, obstacles map[string][]fleet.O
 	var first, rest []Reason
 	for _, r := range reasons {
 		if o := obstacleTo(kind, obstacles[r.Node]); o != nil && waitsForAgent(r) {
-			r.Obstacle, r.Cause = o.Code, cause.Cause{Code: cause.NodeObstacle, Node: r.Node, Detail: o.Message, Advice: o.Remedy}
+			if r.Obstacle = o.Code; o.Code != r.Code { // the cause of a freeze says the same, and names the operation
+				r.Cause = cause.Cause{Code: cause.NodeObstacle, Node: r.Node, Detail: o.Message, Advice: o.Remedy}
+			}
 		} else if r.Code == "frozen" && r.Node == "" && r.Until.IsZero() {
 			r.Obstacle = "frozen"
 		}

@@ -1,9 +1,14 @@
 package rollout_test
 
 import (
+	"fmt"
+	"slices"
 	"testing"
+	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -30,5 +35,33 @@ func TestTheStatusNamesTheFailedProofOfAnOpenMove(t *testing.T) {
 	n1.prove(claim)
 	if got := w.get(name).Awaits[0].Message; got != changing {
 		t.Errorf("after a passed proof: got %q, want %q", got, changing)
+	}
+}
+
+func TestAMemberWithoutAWitnessIsNotCalledDown(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, "r1", "r2")
+	name, n1, n2 := w.start(w.spec()), w.nodes[0], w.nodes[1]
+	n2.must(w.fleet.Disconnected(ctx, n2.uid, n2.incarnation, fmt.Sprint(n2.streams)))
+
+	awaits := w.get(name).Awaits
+	at := slices.IndexFunc(awaits, func(r rollout.Reason) bool { return r.Code == "member-down" && r.Node == n1.name })
+	if at < 0 || awaits[at].Cause.Code != cause.MemberUnreported {
+		t.Errorf("got the waits %+v, want %s for n1", awaits, cause.MemberUnreported)
+	}
+}
+
+func TestTheWaitForAFrozenNodeNamesItsOperation(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, "r1", "r2")
+	n1 := w.nodes[0]
+	n1.must(w.fleet.Freeze(ctx, n1.name, "disk", time.Time{}, ann))
+
+	got := w.get(w.start(w.spec())).Awaits[0]
+	if got.Obstacle != "frozen" {
+		t.Errorf("got the obstacle %q, want frozen", got.Obstacle)
+	}
+	if got.Command == nil || got.Command.Operation != "unfreezeNode" {
+		t.Errorf("got the command %+v, want unfreezeNode", got.Command)
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -52,7 +51,7 @@ func loadView(ctx context.Context, q state.Querier, now time.Time, r row) (View,
 	if z, err := freeze.At(ctx, q, record.System, now); err != nil {
 		return v, err
 	} else if z != nil {
-		v.Frozen = fault.From(z.Refusal()).Message // a plan's hash covers it
+		v.Frozen = z.Describe()
 	}
 	var err error
 	if s.sys, err = authority.InState(ctx, q, authority.SystemName); err != nil {
