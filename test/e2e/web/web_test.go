@@ -49,6 +49,11 @@ func TestFormsThatFollowAFailure(t *testing.T) {
 	run(t, []string{"eu-west"}, smallFleet, 50*time.Millisecond, "failures.mjs")
 }
 
+func TestRolesPasswordsAndDoubleClicks(t *testing.T) {
+	onlyInFull(t)
+	runScript(t, startControllers(t, "lab", "eu-west"), "people.mjs")
+}
+
 func TestJourneysOnANewSystem(t *testing.T) {
 	onlyInFull(t)
 	runScript(t, startControllers(t, "none", "eu-west"), "journeys.mjs")

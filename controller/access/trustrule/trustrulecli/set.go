@@ -44,7 +44,8 @@ func (f *ruleFlags) apply(s *cli.Session, b *api.TrustRuleBody) error {
 		if !ok {
 			return fault.New(fault.Invalid, "usage", "--claim %.80q has no value", claim).Do("write it like --claim repository=acme/orders")
 		}
-		b.Claims[name] = append(b.Claims[name], value)
+		name = strings.TrimSpace(name)
+		b.Claims[name] = append(b.Claims[name], strings.TrimSpace(value))
 	}
 	if err := f.readFile(s, "jwks", f.jwks, &b.JWKS); err != nil {
 		return err

@@ -13,12 +13,14 @@ export type { Connection }
 const refresher = new Refresher(queryClient)
 onAgeChange(() => refresher.addEverything())
 
+const readUserAgain = () => sessionChanges.dispatchEvent(new Event('change'))
+
 /** Renews the session's cookie if needed, because a browser does not say why a WebSocket was refused. */
 async function checkSession() {
   try {
     await call(whoami)
   } catch (error) {
-    if (error instanceof Problem && error.status === 401) sessionChanges.dispatchEvent(new Event('change'))
+    if (error instanceof Problem && error.status === 401) readUserAgain()
     throw error
   }
 }
@@ -34,6 +36,7 @@ export function useLiveUpdates(allowed: boolean): Connection {
       open: () => new WebSocket(`${location.origin.replace(/^http/, 'ws')}/v1/stream`),
       onChange: (name) => (isAboutAccess(name) ? refresher.addEverything() : refresher.add(name)),
       onGap: () => refresher.addEverything(),
+      onRefused: readUserAgain,
       onConnection: setConnection,
       onAge: noteAge,
     })

@@ -6,7 +6,7 @@ afterEach(() => vi.useRealTimers())
 
 async function subscribe() {
   const sockets: WebSocket[] = []
-  const seen = { gaps: 0, states: [] as string[], ages: [] as string[], reachable: true }
+  const seen = { gaps: 0, refusals: 0, states: [] as string[], ages: [] as string[], reachable: true }
   const stream = new Stream({
     prepare: () => (seen.reachable ? Promise.resolve() : Promise.reject(new Error('unreachable'))),
     open: () => {
@@ -16,6 +16,7 @@ async function subscribe() {
     },
     onChange() {},
     onAge: (age) => seen.ages.push(age),
+    onRefused: () => seen.refusals++,
     onGap: () => seen.gaps++,
     onConnection: ({ state }) => seen.states.push(state),
   })
@@ -39,7 +40,13 @@ test('a stream that fell behind subscribes again and reports the gap, without sh
   await send({ type: 'ERROR', object: { reason: 'gone', status: 410 } })
   await send({ type: 'SUBSCRIBED' })
   expect(sockets).toHaveLength(2)
-  expect(seen).toMatchObject({ gaps: 2, states: ['live', 'live'] })
+  expect(seen).toMatchObject({ gaps: 2, refusals: 0, states: ['live', 'live'] })
+})
+
+test('a refused subscription is reported as such', async () => {
+  const { seen, send } = await subscribe()
+  await send({ type: 'ERROR', object: { reason: 'forbidden', status: 403 } })
+  expect(seen).toMatchObject({ refusals: 1, states: ['live'] })
 })
 
 test('a silent line counts as lost until the controller answers again', async () => {

@@ -11,6 +11,8 @@ interface Options {
   onChange: (name: string) => void
   /** Changes may have been missed. */
   onGap: () => void
+  /** The controller has refused the subscription, so the user's access has changed. */
+  onRefused: () => void
   onConnection: (connection: Connection) => void
   /** Receives the age of the controller's state, in the form of the header CSM-Age. */
   onAge: (age: string) => void
@@ -18,7 +20,7 @@ interface Options {
 
 interface Message {
   type: 'SUBSCRIBED' | 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR'
-  object?: { name?: string }
+  object?: { name?: string; status?: number }
   age?: string
 }
 
@@ -60,6 +62,7 @@ export class Stream {
   }
 
   private receive({ type, object, age }: Message) {
+    if (type === 'ERROR' && object?.status === 403) this.options.onRefused()
     // The stream fell behind, or its token expired. A new subscription recovers from both.
     if (type === 'ERROR') return this.retry()
     this.lastHeard = new Date()

@@ -1,6 +1,6 @@
 import { AppShell, Burger, Group } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
-import { Outlet, useRouter } from '@tanstack/react-router'
+import { Navigate, Outlet, useLocation, useRouter } from '@tanstack/react-router'
 import { useEffect, useRef } from 'react'
 import { useLiveUpdates } from '@/api/live'
 import { useIdleLogout } from '@/session/idle'
@@ -26,7 +26,9 @@ export function Frame() {
 
 function Shell() {
   const [menuOpen, { toggle, close }] = useDisclosure()
-  const connection = useLiveUpdates(!!useUser().grants?.some(({ permissions }) => permissions?.includes('event:watch')))
+  const { grants } = useUser()
+  const needsRole = useLocation({ select: ({ pathname }) => !['/', '/account'].includes(pathname) })
+  const connection = useLiveUpdates(!!grants?.some(({ permissions }) => permissions?.includes('event:watch')))
   useIdleLogout()
   const router = useRouter()
   const main = useRef<HTMLElement>(null)
@@ -82,7 +84,7 @@ function Shell() {
           <AgeNotice />
           <RestoreNotice />
           <Tabs />
-          <Outlet />
+          {needsRole && !grants?.length ? <Navigate to="/" replace /> : <Outlet />}
         </div>
         <Announcements />
       </AppShell.Main>

@@ -5,7 +5,8 @@ import { logOut, useUser } from '@/session/session'
 import { announce } from '@/ui/Announcements'
 
 export function SchemeToggle() {
-  const { setColorScheme } = useMantineColorScheme()
+  // Mantine stops transitions by writing innerHTML, which the content security policy refuses.
+  const { setColorScheme } = useMantineColorScheme({ keepTransitions: true })
   const other = useComputedColorScheme() === 'dark' ? 'light' : 'dark'
   return (
     <ActionIcon

@@ -1,7 +1,9 @@
 import { api, call, useRead } from '@/api'
 import { Form } from '@/ui/Form'
+import { useUser } from './session'
 
 export function ChangePassword({ hasPassword = true, onDone }: { hasPassword?: boolean; onDone: () => void }) {
+  const byLink = useUser().method === 'link'
   const shortest = useRead(api.getLoginOptions).data?.minPasswordLength
   const fresh = { type: 'password', required: true, autoComplete: 'new-password' } as const
   return (
@@ -12,6 +14,8 @@ export function ChangePassword({ hasPassword = true, onDone }: { hasPassword?: b
           key: 'currentPassword',
           label: 'Current password',
           autoComplete: 'current-password',
+          required: !byLink,
+          description: byLink ? 'Leave it empty if you have forgotten it' : undefined,
           when: () => hasPassword,
         },
         {

@@ -1,8 +1,8 @@
 import { Button, Stack, Text } from '@mantine/core'
-import { useMutation } from '@tanstack/react-query'
 import { Fingerprint, Smartphone } from 'lucide-react'
 import { useState } from 'react'
 import { api, call } from '@/api'
+import { useSend } from '@/api/useSend'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { Form } from '@/ui/Form'
 import { Notice, ProblemNotice } from '@/ui/Notice'
@@ -12,7 +12,7 @@ import { createCredential } from './webauthn'
 export function EnrolFactor({ onDone }: { onDone: () => void }) {
   const [codes, setCodes] = useState<string[]>()
   const [namingKey, setNamingKey] = useState(false)
-  const totp = useMutation({ mutationFn: () => call(api.beginTotp) })
+  const totp = useSend({ mutationFn: () => call(api.beginTotp) })
   const enrolled = ({ recoveryCodes }: { recoveryCodes?: string[] | null }) =>
     recoveryCodes?.length ? setCodes(recoveryCodes) : onDone()
 
@@ -67,7 +67,7 @@ export function EnrolFactor({ onDone }: { onDone: () => void }) {
         variant="default"
         leftSection={<Smartphone size={17} />}
         loading={totp.isPending}
-        onClick={() => totp.mutate()}
+        onClick={() => totp.send()}
       >
         Authenticator app
       </Button>

@@ -1,11 +1,13 @@
 import { Center } from '@mantine/core'
-import { useQuery } from '@tanstack/react-query'
+import { type Query, useQuery } from '@tanstack/react-query'
 import { lazy, type ReactNode, Suspense, useEffect, useState } from 'react'
 import { api, call, Problem } from '@/api'
 import { sessionChanges } from '@/api/client'
 import { queryClient } from '@/api/queries'
+import { announce } from '@/ui/Announcements'
 import { ProblemNotice } from '@/ui/Notice'
 import { RestoreNotice } from '@/ui/RestoreNotice'
+import { hasLostAccess } from './permissions'
 import { CurrentUser, otherTabs, type User } from './session'
 
 const Login = lazy(() => import('./login/Login'))
@@ -24,6 +26,16 @@ async function readRequiredStep(): Promise<User['required']> {
   return reason === 'mfa-enrolment-required' ? 'enrolMfa' : undefined
 }
 
+/** The page must not keep what was read for another user, or with a role that has ended. */
+function dropForbiddenData(before: User | undefined, now: User | null) {
+  const data = { predicate: (query: Query) => !!query.meta?.follows && query.queryKey[0] !== queryKey[0] }
+  if (now?.actor !== before?.actor) return queryClient.removeQueries(data)
+  if (!before || !now || !hasLostAccess(before, now)) return
+
+  void queryClient.resetQueries(data)
+  announce(now.grants?.length ? 'You have lost a part of your access' : 'Your last role has ended', 'warn')
+}
+
 async function readUser(): Promise<User | null> {
   const user = await Promise.all([call(api.whoami), readRequiredStep()]).then(
     ([who, required]) => ({ ...who, required }),
@@ -32,10 +44,7 @@ async function readUser(): Promise<User | null> {
       throw error
     },
   )
-  // The next user must see nothing that was read for the previous one.
-  if (user?.actor !== queryClient.getQueryData<User>(queryKey)?.actor) {
-    queryClient.removeQueries({ predicate: (query) => !!query.meta?.follows && query.queryKey[0] !== queryKey[0] })
-  }
+  dropForbiddenData(queryClient.getQueryData<User>(queryKey), user)
   return user
 }
 

@@ -32,6 +32,13 @@ export function hasPermission(user: User, permission: string, name: string): boo
   return scopesOf(user, permission).some((scope) => scope === 'system' || isWithin(name, scope))
 }
 
+/** Whether the user could do something before that they cannot do now. */
+export function hasLostAccess(before: User, now: User): boolean {
+  return (before.grants ?? []).some(({ scope, permissions }) =>
+    permissions?.some((permission) => !hasPermission(now, permission, scope)),
+  )
+}
+
 /** Returns a check for lists, which show each user their part: whether the user may see any part of one. */
 export function useHolds(tenant: string): (operation: Operation) => boolean {
   const user = useUser()

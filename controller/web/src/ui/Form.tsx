@@ -1,6 +1,6 @@
 import { Button, Stack } from '@mantine/core'
-import { useMutation } from '@tanstack/react-query'
 import { useEffect, useRef, useState } from 'react'
+import { useSend } from '@/api/useSend'
 import { type Field, Fields, type Values, valuesOf } from './Fields'
 import { ProblemNotice } from './Notice'
 
@@ -14,7 +14,7 @@ interface Props {
 export function Form({ fields, submitLabel, onSubmit }: Props) {
   const [typed, setTyped] = useState<Values>({})
   const values = valuesOf(fields, typed)
-  const submit = useMutation({ mutationFn: () => onSubmit(values) })
+  const submit = useSend({ mutationFn: () => onSubmit(values) })
   const form = useRef<HTMLFormElement>(null)
   useEffect(() => form.current?.querySelector('input')?.focus(), [])
   return (
@@ -22,7 +22,7 @@ export function Form({ fields, submitLabel, onSubmit }: Props) {
       ref={form}
       onSubmit={(event) => {
         event.preventDefault()
-        submit.mutate()
+        submit.send()
       }}
     >
       <Stack>

@@ -79,7 +79,7 @@ rules:
     require: >-
       certificate.key_type in ["Ed25519", "post-quantum"] ||
       certificate.key_bits >= (certificate.key_type == "ECDSA" ? 224 : 2048)
-    advice: Replace the certificate with one for a P-384 or RSA-3072 key.
+    advice: Replace the certificate with one for a P-384 or RSA-4096 key.
     actions: [renew, revoke]
     examine:
       topic: certificates

@@ -1,3 +1,4 @@
+import { useNavigate } from '@tanstack/react-router'
 import { Bot, KeyRound } from 'lucide-react'
 import { api, useList, useRead } from '@/api'
 import { useScreenName, useTenant } from '@/app/location'
@@ -138,6 +139,8 @@ export default function DirectoryScreen() {
   const query = useRead(api.getAcmeDirectory, name)
   const seesKeys = useCan(api.listAcmeKeys, name)
   const seesAccounts = useCan(api.listAcmeAccounts, name)
+  const navigate = useNavigate()
+  const collection = `${useTenant()}/acmeDirectories`
   const remove = (
     <Action
       operation={api.deleteAcmeDirectory}
@@ -145,12 +148,13 @@ export default function DirectoryScreen() {
       label="Delete"
       danger
       command={() => ['acme', 'delete', lastId(name)]}
+      onDone={() => navigate({ to: `/${collection}` })}
     />
   )
   return (
     <Page
       title={`ACME directory ${lastId(name)}`}
-      parent={{ label: 'ACME', name: `${useTenant()}/acmeDirectories` }}
+      parent={{ label: 'ACME', name: collection }}
       actions={
         query.data && (
           <>

@@ -1,7 +1,7 @@
 import { Button, Group, Stack } from '@mantine/core'
-import { useMutation } from '@tanstack/react-query'
 import { FlaskConical } from 'lucide-react'
 import { call, type Operation, type Schemas } from '@/api'
+import { useSend } from '@/api/useSend'
 import { useCan } from '@/session/permissions'
 import { count, groupBy, someOf } from '@/text/format'
 import { commonName } from '@/text/names'
@@ -16,7 +16,7 @@ interface Props {
 
 /** Tries an unsaved text on issued certificates. The result goes when the text changes. */
 export function TestRule({ operation, name, text }: Props) {
-  const test = useMutation({ mutationFn: (text: string) => call(operation, name, { body: { text } }) })
+  const test = useSend({ mutationFn: (text: string) => call(operation, name, { body: { text } }) })
   if (!useCan(operation, name)) return null
   const current = test.variables === text
   return (
@@ -27,7 +27,7 @@ export function TestRule({ operation, name, text }: Props) {
           size="xs"
           leftSection={<FlaskConical size={14} />}
           loading={test.isPending}
-          onClick={() => test.mutate(text)}
+          onClick={() => test.send(text)}
         >
           Test
         </Button>

@@ -1,7 +1,9 @@
 import { Group } from '@mantine/core'
 import { Building2, Plus } from 'lucide-react'
-import { api, type Schemas, useList } from '@/api'
+import { api, type Operation, type Schemas, useList } from '@/api'
 import { WideFreeze } from '@/features/clusters/Freeze'
+import { can } from '@/session/permissions'
+import { useUser } from '@/session/session'
 import type { Word } from '@/text/command'
 import { splitList } from '@/text/format'
 import { lastId } from '@/text/names'
@@ -81,6 +83,9 @@ const limits = [
 
 function Actions({ tenant: { name, state, quota, etag } }: { tenant: Tenant }) {
   const id = lastId(name)
+  const user = useUser()
+  // A role in the tenant is not enough for these, or its administrator could lift its own limits.
+  const lacks = (operation: Operation) => !can(user, operation, 'system')
   const change = (verb: string, label: string) => ({
     name,
     label,
@@ -96,6 +101,7 @@ function Actions({ tenant: { name, state, quota, etag } }: { tenant: Tenant }) {
         operation={api.setTenantQuota}
         name={name}
         label="Quota"
+        hidden={lacks(api.setTenantQuota)}
         edits={{ etag }}
         confirmLabel="Save"
         small
@@ -118,13 +124,22 @@ function Actions({ tenant: { name, state, quota, etag } }: { tenant: Tenant }) {
           ...limits.map(({ key, flag }): Word => [flag, Number(values[key] ?? 0)]),
         ]}
       />
-      <Action {...change('suspend', 'Suspend')} operation={api.suspendTenant} danger hidden={state === 'suspended'} />
-      <Action {...change('resume', 'Resume')} operation={api.resumeTenant} hidden={state !== 'suspended'} />
+      <Action
+        {...change('suspend', 'Suspend')}
+        operation={api.suspendTenant}
+        danger
+        hidden={lacks(api.suspendTenant) || state === 'suspended'}
+      />
+      <Action
+        {...change('resume', 'Resume')}
+        operation={api.resumeTenant}
+        hidden={lacks(api.resumeTenant) || state !== 'suspended'}
+      />
       <Action
         {...change('delete', 'Delete')}
         operation={api.deleteTenant}
         danger
-        hidden={id === 'default' || state !== 'suspended'}
+        hidden={lacks(api.deleteTenant) || id === 'default' || state !== 'suspended'}
       />
     </Group>
   )

@@ -6,7 +6,6 @@ import { useTenant } from '@/app/location'
 import { describeScope } from '@/features/roles/Bindings'
 import type { Word } from '@/text/command'
 import { apiCommand } from '@/text/command'
-import { splitLines } from '@/text/format'
 import { lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { ListTable } from '@/ui/DataTable'
@@ -15,30 +14,19 @@ import type { Field, Values } from '@/ui/Fields'
 import { Note, Page, Section } from '@/ui/Page'
 import { useRoles } from '@/ui/pick'
 import { Time } from '@/ui/Time'
-
-/** A line without a value gives an empty one, which the controller refuses. */
-function claimsOf(text?: string): Record<string, string[]> {
-  const claims = new Map<string, string[]>()
-  for (const line of splitLines(text)) {
-    const [name = '', ...value] = line.split('=')
-    claims.set(name, [...(claims.get(name) ?? []), value.join('=')])
-  }
-  return Object.fromEntries(claims)
-}
+import { claimsOf, linesOf } from './claims'
 
 const claimsField: Field = {
   key: 'claims',
   label: 'Claims',
   type: 'code',
-  description: 'One NAME=VALUE on each line. * matches any text.',
+  description: 'One NAME=VALUE on each line. Lines with the same name are alternatives. * matches any text.',
   placeholder: 'repository=acme/orders\nref=refs/heads/main',
   required: true,
 }
 
 function EditRule({ rule }: { rule: Schemas['TrustRule'] }) {
-  const initial = Object.entries(rule.claims)
-    .flatMap(([name, values]) => values?.map((value) => `${name}=${value}`) ?? [])
-    .join('\n')
+  const initial = linesOf(rule.claims).join('\n')
   const body = ({ issuer = '', audience = '', ttl, claims }: Values) => ({
     issuer,
     audience,
@@ -99,7 +87,7 @@ function CreateRule({ tenant }: { tenant: string }) {
         id || 'NAME',
         ['--issuer', issuer || 'ISSUER'],
         ['--audience', audience],
-        ...splitLines(claims || 'NAME=VALUE').map((claim): Word => ['--claim', claim]),
+        ...linesOf(claimsOf(claims || 'NAME=VALUE')).map((claim): Word => ['--claim', claim]),
         ['--role', role],
       ]}
     />
@@ -138,10 +126,7 @@ export default function TrustRulesScreen() {
                 <Note>Audience {audience}</Note>
               </div>
             ),
-            Claims: ({ claims }) =>
-              Object.entries(claims).map(([name, values]) => (
-                <div key={name}>{`${name} = ${values?.join(' or ')}`}</div>
-              )),
+            Claims: ({ claims }) => linesOf(claims).map((line) => <div key={line}>{line}</div>),
             Roles: ({ roles }) =>
               roles?.map(({ role, scope }) => `${lastId(role)} (${describeScope(scope)})`).join(', ') || 'None',
             '': (rule) => (

@@ -1,7 +1,7 @@
 import { Button, Divider } from '@mantine/core'
-import { useMutation } from '@tanstack/react-query'
 import { Fingerprint } from 'lucide-react'
 import { api, call } from '@/api'
+import { useSend } from '@/api/useSend'
 import { Form } from '@/ui/Form'
 import { ProblemNotice } from '@/ui/Notice'
 import { signChallenge } from '../webauthn'
@@ -20,7 +20,7 @@ interface Props {
 }
 
 export function SecondFactor({ challenge: { token: mfaToken, methods }, onResult, onCancel }: Props) {
-  const securityKey = useMutation({
+  const securityKey = useSend({
     mutationFn: async () => {
       const { token, options } = await call(api.beginWebauthnLogin, '', { body: { mfaToken } })
       const credential = await signChallenge(options)
@@ -38,7 +38,7 @@ export function SecondFactor({ challenge: { token: mfaToken, methods }, onResult
             variant="default"
             leftSection={<Fingerprint size={17} />}
             loading={securityKey.isPending}
-            onClick={() => securityKey.mutate()}
+            onClick={() => securityKey.send()}
           >
             Use a security key or passkey
           </Button>

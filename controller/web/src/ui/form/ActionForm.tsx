@@ -1,6 +1,6 @@
 import { Anchor, Button, Group, Stack, Text, TextInput } from '@mantine/core'
 import { SquareTerminal } from 'lucide-react'
-import { type ReactNode, useEffect, useEffectEvent, useState } from 'react'
+import { type MouseEvent, type ReactNode, useEffect, useEffectEvent, useState } from 'react'
 import { type OperationId, Problem } from '@/api'
 import { csmCommand } from '@/text/command'
 import { endangered } from '@/text/plans'
@@ -36,7 +36,7 @@ export function ActionForm<Id extends OperationId, Plan, Result>({ action, onClo
   const values = valuesOf(fields, draft.typed)
   const { name, review, confirm, hasPlan } = useActionSteps(action, values, onClose, draft.forget)
 
-  const skipEmptyForm = useEffectEvent(() => hasPlan && fields.length === 0 && review.mutate())
+  const skipEmptyForm = useEffectEvent(() => hasPlan && fields.length === 0 && review.send())
   useEffect(() => void skipEmptyForm(), [])
 
   if (confirm.isSuccess && action.showResult)
@@ -85,8 +85,9 @@ export function ActionForm<Id extends OperationId, Plan, Result>({ action, onClo
       onSubmit={(event) => {
         event.preventDefault()
         event.stopPropagation()
+        if (!planNext) return confirm.send()
         confirm.reset()
-        ;(planNext ? review : confirm).mutate()
+        review.send()
       }}
     >
       <Stack>
@@ -165,6 +166,7 @@ export function ActionForm<Id extends OperationId, Plan, Result>({ action, onClo
             <Button
               key={String(planNext)}
               type="submit"
+              onClick={ignoreDoubleClick}
               color={action.danger && !planNext ? 'red' : undefined}
               loading={review.isPending || confirm.isPending}
               disabled={
@@ -179,6 +181,11 @@ export function ActionForm<Id extends OperationId, Plan, Result>({ action, onClo
       </Stack>
     </form>
   )
+}
+
+/** The second half of a double click would confirm the plan that the first half has asked for. */
+function ignoreDoubleClick(event: MouseEvent) {
+  if (event.detail > 1) event.preventDefault()
 }
 
 function Finished({ children, onClose }: { children: ReactNode; onClose: () => void }) {

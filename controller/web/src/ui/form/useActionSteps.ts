@@ -1,4 +1,3 @@
-import { useMutation } from '@tanstack/react-query'
 import {
   type ChangePlan,
   callUnchecked,
@@ -9,6 +8,7 @@ import {
   reasonHeader,
   refreshAll,
 } from '@/api'
+import { useSend } from '@/api/useSend'
 import { outcomeOf } from '@/text/outcome'
 import { announce } from '../Announcements'
 import type { Values } from '../Fields'
@@ -25,7 +25,7 @@ export function useActionSteps<Id extends OperationId, Plan>(
   const name = action.nameOf?.(values) ?? action.name
   const headers = reasonHeader(values.reason)
 
-  const review = useMutation({
+  const review = useSend({
     mutationFn: async () => {
       const own = (await action.plan?.(values)) as Plan
       const body = action.body?.(values, own)
@@ -41,7 +41,8 @@ export function useActionSteps<Id extends OperationId, Plan>(
     },
   })
 
-  const confirm = useMutation({
+  const confirm = useSend({
+    once: true,
     mutationFn: async () => {
       if (action.run) return (await action.run(values, review.data?.own as Plan)) as ResultOf<Id>
       // The form submits only without a conflict, so this version holds the values that the user started from.
