@@ -66,12 +66,10 @@ scenario('two clicks before the next render send one request, and claims lose th
   const dialog = page.getByRole('dialog')
   await fill(dialog, { Name: 'ci', Issuer: 'https://ci.invalid', Claims: 'repository = acme/orders' })
 
-  for (const label of ['Show the plan', 'Create']) {
-    await button(dialog, label).evaluate((element) => {
-      element.click()
-      element.click()
-    })
-  }
+  await button(dialog, 'Create').evaluate((element) => {
+    element.click()
+    element.click()
+  })
   await dialog.waitFor({ state: 'detached' })
 
   assert.equal(writes('/trustRules').length, 1)

@@ -1,6 +1,6 @@
 import { AppShell, Burger, Group } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
-import { Navigate, Outlet, useLocation, useRouter } from '@tanstack/react-router'
+import { Outlet, useLocation, useRouter } from '@tanstack/react-router'
 import { useEffect, useRef } from 'react'
 import { useLiveUpdates } from '@/api/live'
 import { useIdleLogout } from '@/session/idle'
@@ -12,6 +12,7 @@ import { Brand } from './Brand'
 import { AgeNotice, ConnectionBadge, ConnectionNotice } from './Connection'
 import classes from './Frame.module.css'
 import { Menu, Tabs, WaitingBadge } from './Menu'
+import { NoRole } from './NoRole'
 import { Search } from './Search'
 import { SchemeToggle, UserMenu } from './UserMenu'
 
@@ -27,7 +28,7 @@ export function Frame() {
 function Shell() {
   const [menuOpen, { toggle, close }] = useDisclosure()
   const { grants } = useUser()
-  const needsRole = useLocation({ select: ({ pathname }) => !['/', '/account'].includes(pathname) })
+  const needsRole = useLocation({ select: ({ pathname }) => !/^\/(account|manual)(\/|$)/.test(pathname) })
   const connection = useLiveUpdates(!!grants?.some(({ permissions }) => permissions?.includes('event:watch')))
   useIdleLogout()
   const router = useRouter()
@@ -84,7 +85,7 @@ function Shell() {
           <AgeNotice />
           <RestoreNotice />
           <Tabs />
-          {needsRole && !grants?.length ? <Navigate to="/" replace /> : <Outlet />}
+          {needsRole && !grants?.length ? <NoRole /> : <Outlet />}
         </div>
         <Announcements />
       </AppShell.Main>

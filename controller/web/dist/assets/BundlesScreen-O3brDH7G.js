@@ -1,1 +1,0 @@
-import{Xc as e,ct as t,lt as r}from"./index-BRktK9Ns.js";import{n}from"./BundleTable-C-Pnrtmq.js";var i=e();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};

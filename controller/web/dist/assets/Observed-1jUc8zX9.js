@@ -1,1 +1,0 @@
-import{Xc as e,m as t,st as n}from"./index-BRktK9Ns.js";var r={cells:`_cells_1j0ta_1`,cell:`_cell_1j0ta_1`,bars:`_bars_1j0ta_25`,bar:`_bar_1j0ta_25`},i=e();function a({source:e,observeTime:r}){return e?i.jsxs(n,{children:[`Source: `,e,r&&i.jsxs(i.Fragment,{children:[`, `,i.jsx(t,{value:r})]})]}):null}export{r as n,a as t};
