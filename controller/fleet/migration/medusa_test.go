@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -94,4 +95,18 @@ func TestFindingMedusaGivesItARole(t *testing.T) {
 	r.gives(nothing, "unknown roles", stock, fromOrigin(requireLogins))
 	inPass(t, 0, ask(&RingRoles{})).gives(withFile, "known roles", stock, fromOrigin(requireLogins))
 	inPass(t, 0, ask(&RingRoles{HasOwnSuperuser: true})).gives(onlyRole, "a secured ring", served, noRoles)
+}
+
+func TestAHeldBackupSaysWhoGivesMedusaItsFiles(t *testing.T) {
+	for want, found := range map[cause.Code]*agentv1.MedusaFacts{
+		cause.MedusaServed:    {IsRead: true, AgentServes: true},
+		cause.MedusaRetried:   {IsRead: true, AgentServes: true, Problem: "the disk is full"},
+		cause.MedusaUnread:    {Problem: "permission denied"},
+		cause.MedusaNotServed: {IsRead: true, Problem: "it has other certificates"},
+		cause.MedusaByHand:    {IsRead: true},
+	} {
+		if got := medusaCase(found); got != want {
+			t.Errorf("%v: got %s, want %s", found, got, want)
+		}
+	}
 }

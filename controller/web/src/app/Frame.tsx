@@ -4,6 +4,7 @@ import { Outlet, useLocation, useRouter } from '@tanstack/react-router'
 import { useEffect, useRef } from 'react'
 import { useLiveUpdates } from '@/api/live'
 import { useIdleLogout } from '@/session/idle'
+import { hasRole } from '@/session/permissions'
 import { SessionGate } from '@/session/SessionGate'
 import { useUser } from '@/session/session'
 import { Announcements } from '@/ui/Announcements'
@@ -27,9 +28,9 @@ export function Frame() {
 
 function Shell() {
   const [menuOpen, { toggle, close }] = useDisclosure()
-  const { grants } = useUser()
+  const user = useUser()
   const needsRole = useLocation({ select: ({ pathname }) => !/^\/(account|manual)(\/|$)/.test(pathname) })
-  const connection = useLiveUpdates(!!grants?.some(({ permissions }) => permissions?.includes('event:watch')))
+  const connection = useLiveUpdates(!!user.grants?.some(({ permissions }) => permissions?.includes('event:watch')))
   useIdleLogout()
   const router = useRouter()
   const main = useRef<HTMLElement>(null)
@@ -85,7 +86,7 @@ function Shell() {
           <AgeNotice />
           <RestoreNotice />
           <Tabs />
-          {needsRole && !grants?.length ? <NoRole /> : <Outlet />}
+          {needsRole && !hasRole(user) ? <NoRole /> : <Outlet />}
         </div>
         <Announcements />
       </AppShell.Main>

@@ -12,7 +12,7 @@ import {
   Users,
 } from 'lucide-react'
 import { api, type Operation } from '@/api'
-import { useHolds } from '@/session/permissions'
+import { hasRole, useHolds } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { useTenants } from '@/session/tenants'
 
@@ -125,13 +125,14 @@ export function addressOf(path: string, tenant: string): string {
 
 /** The menu's entries with the tabs that the user may open. An entry leads to its first tab. */
 export function useEntries() {
-  const { bindings } = useUser()
+  const user = useUser()
   const { current } = useTenants()
   const holds = useHolds(`tenants/${current}`)
   const shown = entries.flatMap((entry) => {
     const tabs = entry.tabs
       .filter(
-        ({ needs, alsoFor }) => !needs || [needs].flat().some(holds) || bindings?.some(({ role }) => role === alsoFor),
+        ({ needs, alsoFor }) =>
+          (needs ? [needs].flat().some(holds) : hasRole(user)) || user.bindings?.some(({ role }) => role === alsoFor),
       )
       .map((tab) => ({ ...tab, entry: entry.label, to: addressOf(tab.path, current) }))
     return tabs[0] ? [{ ...entry, tabs, to: tabs[0].to }] : []

@@ -7,7 +7,7 @@ import { queryClient } from '@/api/queries'
 import { announce } from '@/ui/Announcements'
 import { ProblemNotice } from '@/ui/Notice'
 import { RestoreNotice } from '@/ui/RestoreNotice'
-import { hasLostAccess } from './permissions'
+import { hasLostAccess, hasRole } from './permissions'
 import { CurrentUser, otherTabs, type User } from './session'
 
 const Login = lazy(() => import('./login/Login'))
@@ -33,7 +33,7 @@ function dropForbiddenData(before: User | undefined, now: User | null) {
   if (!before || !now || !hasLostAccess(before, now)) return
 
   void queryClient.resetQueries(data)
-  announce(now.grants?.length ? 'You have lost a part of your access' : 'Your last role has ended', 'warn')
+  announce(hasRole(now) ? 'You have lost a part of your access' : 'Your last role has ended', 'warn')
 }
 
 async function readUser(): Promise<User | null> {

@@ -32,6 +32,11 @@ export function hasPermission(user: User, permission: string, name: string): boo
   return scopesOf(user, permission).some((scope) => scope === 'system' || isWithin(name, scope))
 }
 
+/** A developer has a role even before an application gives it any permission. */
+export function hasRole({ grants, bindings }: User): boolean {
+  return !!(grants?.length || bindings?.length)
+}
+
 /** Whether the user could do something before that they cannot do now. */
 export function hasLostAccess(before: User, now: User): boolean {
   return (before.grants ?? []).some(({ scope, permissions }) =>
