@@ -197,7 +197,7 @@ func (x *Evictor) advance(ctx context.Context, e eviction) error {
 		return r.propose(ctx, e.cluster, evictorActor, "", &clusterv1.StopEviction{Name: e.newest.name})
 	case isOurs && e.hasTheft() && e.newest.bake > 0:
 		return r.propose(ctx, e.cluster, evictorActor, c.Reason, c)
-	case !e.isManaged, e.whyNotNow() != nil, x.recentFailure(e) != nil:
+	case !e.isManaged, e.whyNotNow() != nil, x.recentFailure(e) != "":
 		return nil
 	}
 
@@ -219,11 +219,11 @@ func (r *Rotations) planEviction(ctx context.Context, q state.Querier, e evictio
 	return p, err
 }
 
-// recentFailure returns why the last start has failed, or nil if it is time to try again.
-func (x *Evictor) recentFailure(e eviction) error {
+// recentFailure says why the last start has failed, or returns "" if it is time to try again.
+func (x *Evictor) recentFailure(e eviction) string {
 	stored, _ := x.failures.Load(e.cluster)
 	if f, found := stored.(startFailure); found && e.now.Sub(f.time) < evictAgainAfter {
-		return f.err
+		return f.err.Error()
 	}
-	return nil
+	return ""
 }

@@ -57,10 +57,10 @@ func TestAFailedStartIsRepeatedAfterAPause(t *testing.T) {
 	now, failure := time.Date(2027, 1, 9, 12, 0, 0, 0, time.UTC), errors.New("the HSM is away")
 	x.failures.Store("prod", startFailure{failure, now})
 
-	if got := x.recentFailure(eviction{cluster: "prod", now: now.Add(evictAgainAfter / 2)}); !errors.Is(got, failure) {
+	if got := x.recentFailure(eviction{cluster: "prod", now: now.Add(evictAgainAfter / 2)}); got != failure.Error() {
 		t.Errorf("within the pause: got %v, want the failure", got)
 	}
-	if got := x.recentFailure(eviction{cluster: "prod", now: now.Add(evictAgainAfter)}); got != nil {
+	if got := x.recentFailure(eviction{cluster: "prod", now: now.Add(evictAgainAfter)}); got != "" {
 		t.Errorf("after the pause: got %v, want none", got)
 	}
 }

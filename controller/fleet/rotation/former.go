@@ -78,8 +78,8 @@ func (x *Evictor) explain(ctx context.Context, q state.Querier, e eviction) (Rea
 	if wait := e.whyNotNow(); wait != nil {
 		return e.worded(*wait), nil
 	}
-	if failure := x.recentFailure(e); failure != nil {
-		return e.worded(cause.Cause{Code: cause.EvictionFailed, Detail: failure.Error()}), nil
+	if failure := x.recentFailure(e); failure != "" {
+		return e.worded(cause.Cause{Code: cause.EvictionFailed, Detail: failure}), nil
 	}
 
 	p, err := x.Rotations.planEviction(ctx, q, e)
