@@ -24,7 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// FreezePlans declares the plans of the operations freezeNOUN and unfreezeNOUN. version reads the scope's ETag.
+// FreezePlans declares the plans of the operations freezeNOUN and unfreezeNOUN. version reads what the plan rests on.
 func FreezePlans(a *rest.API, noun string, version func(ctx context.Context, name string) (string, error)) {
 	a.Dangerous(rest.Danger{Grave: true, Describe: func(ctx context.Context, c *rest.Call, p *plan.Plan) (err error) {
 		p.Add("no agent in this scope starts a change until the freeze is lifted")
@@ -40,10 +40,10 @@ func FreezePlans(a *rest.API, noun string, version func(ctx context.Context, nam
 }
 
 func (s *api) plans() {
-	FreezePlans(s.API, "Node", s.nodeETag)
+	FreezePlans(s.API, "Node", s.nodeVersion)
 	FreezePlans(s.API, "Cluster", s.clusterETag)
 
-	ofNode := rest.Versioned(s.nodeETag)
+	ofNode := rest.Versioned(s.nodeVersion)
 	forget := []string{"it is removed from every list", "its certificates, changes and audit entries stay on record"}
 	s.Dangerous(rest.Danger{Grave: true, Effects: forget, Describe: ofNode}, "forgetNode")
 	s.Dangerous(rest.Danger{Grave: true, Effects: forget, Describe: rest.Versioned(s.clusterETag)}, "forgetCluster")
@@ -88,9 +88,15 @@ func describeAnchor(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	return rest.DescribeBody(ctx, c, p)
 }
 
-func (s *api) nodeETag(ctx context.Context, name string) (string, error) {
+// planVersion covers what a plan for a node rests on. The node's ETag does not serve: each report of its agent changes
+// it, so the plan of a busy node could never be confirmed.
+func planVersion(n fleet.Node) string {
+	return fmt.Sprintln(n.UID, n.Incarnation, n.State, n.Names.DNS, n.Names.IPs, FrozenETag(0, n.Frozen))
+}
+
+func (s *api) nodeVersion(ctx context.Context, name string) (string, error) {
 	n, err := s.Fleet.GetNode(ctx, name)
-	return nodeOf(n).ETag, err
+	return planVersion(n), err
 }
 
 func (s *api) clusterETag(ctx context.Context, name string) (string, error) {
@@ -110,7 +116,7 @@ func (s *api) describeResume(ctx context.Context, c *rest.Call, p *plan.Plan) (e
 	if keep != "" {
 		p.Add("only machine %s is accepted; the other one is refused", keep)
 	}
-	p.Version, err = s.nodeETag(ctx, c.Name)
+	p.Version, err = s.nodeVersion(ctx, c.Name)
 	p.Version += keep
 	return err
 }
@@ -118,7 +124,7 @@ func (s *api) describeResume(ctx context.Context, c *rest.Call, p *plan.Plan) (e
 func (s *api) describeNames(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	n, err := s.Fleet.GetNode(ctx, c.Name)
 	b := rest.BodyOf[NamesBody](c)
-	p.Version = nodeOf(n).ETag + listNames(b.DNS, b.IPs)
+	p.Version = planVersion(n) + listNames(b.DNS, b.IPs)
 	p.Add("now:  %s", listNames(n.Names.DNS, n.Names.IPs))
 	p.Add("then: %s", listNames(b.DNS, b.IPs))
 	return err
@@ -132,7 +138,7 @@ func (s *api) describeReplace(ctx context.Context, c *rest.Call, p *plan.Plan) e
 
 	b := rest.BodyOf[ReplaceBody](c)
 	names := listNames(b.DNS, b.IPs)
-	p.Version = nodeOf(n).ETag + names
+	p.Version = planVersion(n) + names
 	p.Add("the agent of the old host is refused from now on")
 	if names != "" {
 		p.Add("names now:  %s", listNames(n.Names.DNS, n.Names.IPs))

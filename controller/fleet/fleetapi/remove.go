@@ -73,12 +73,12 @@ func (s *api) describeRemove(ctx context.Context, c *rest.Call, p *plan.Plan) er
 	}
 
 	if !rest.BodyOf[RemoveBody](c).Stolen {
-		p.Version, p.Action = nodeOf(n).ETag, ""
+		p.Version, p.Action = planVersion(n), ""
 		p.Add("its agent is refused from now on; the node can only return with `csm node rejoin`")
 		return s.describeEnd(ctx, n, removal.Removed, p)
 	}
 
-	// Each report changes the ETag, so a thief with the agent's identity could keep such a plan outdated.
+	// A thief with the agent's identity can change the node's state, and so could keep a plan of that version outdated.
 	p.Version = fmt.Sprint("stolen ", n.UID)
 	p.Add("its agent's identity, its certificates and its join tokens are revoked now; a host that is still yours must join again")
 	if err := s.describeEnd(ctx, n, removal.Stolen, p); err != nil {

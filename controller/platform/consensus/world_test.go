@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -37,6 +38,7 @@ const trustDomain = "0123456789abcdef.csm"
 // world is a system in one process: real TCP, TLS, raft-wal and SQLite.
 type world struct {
 	t      testing.TB
+	dir    string
 	ca     *identitytest.Authority
 	id     string
 	boxes  []*box
@@ -71,7 +73,8 @@ type box struct {
 }
 
 func newWorld(t testing.TB) *world {
-	w := &world{t: t, ca: identitytest.New(t, time.Now()), id: "testsystem", logger: slog.New(slog.DiscardHandler)}
+	// Cleanups run in reverse order: the folder is made first, so that it is removed after the controllers have stopped.
+	w := &world{t: t, dir: t.TempDir(), ca: identitytest.New(t, time.Now()), id: "testsystem", logger: slog.New(slog.DiscardHandler)}
 	if os.Getenv("CSM_TEST_LOG") != "" {
 		w.logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
@@ -98,7 +101,7 @@ func (w *world) box(name string) *box {
 		w.t.Fatal(err)
 	}
 	l.Close()
-	b := &box{w: w, name: name, nodeID: uuid.NewString(), addr: l.Addr().String(), dir: filepath.Join(w.t.TempDir(), name),
+	b := &box{w: w, name: name, nodeID: uuid.NewString(), addr: l.Addr().String(), dir: filepath.Join(w.dir, strconv.Itoa(len(w.boxes)), name),
 		key: key, tune: w.tune,
 		ca: w.ca, clock: clockwork.NewRealClock(), from: time.Now().Add(-time.Hour), to: time.Now().Add(time.Hour)}
 	w.boxes = append(w.boxes, b)

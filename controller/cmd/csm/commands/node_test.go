@@ -38,6 +38,29 @@ func TestANodeIsSuspendedFrozenRenamedAndForgotten(t *testing.T) {
 	u.prints(4, "node get prod/n1")
 }
 
+func TestANodesPlanOutlastsItsReportsButNotAChangeOfItsNames(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	a := u.servingNode(u.w.Cluster("prod"), "n1", "dc1")
+	hashOf := func(line string) string {
+		dry := u.ok(u.run(u.words(line + " --dry-run")...))
+		return u.find(`plan ([0-9a-f]{16})`, dry.err+dry.out)
+	}
+
+	for _, line := range []string{"node freeze prod/n1 --reason incident", "node remove prod/n1 --reason gone"} {
+		outdated := hashOf(line)
+		u.prints(0, "node set-names prod/n1 --ip 10.0.0.1 --yes --dns "+outdated+".example")
+		if r := u.run(u.words(line + " --plan " + outdated)...); r.code == 0 {
+			t.Fatalf("%s: a plan for other names was accepted", line)
+		}
+
+		hash := hashOf(line)
+		a.Instance.Running = !a.Instance.Running
+		a.Report()
+		u.prints(0, line+" --plan "+hash)
+	}
+}
+
 func TestANodeIsAskedToCycleItsLinks(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)

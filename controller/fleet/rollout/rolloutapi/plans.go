@@ -2,6 +2,7 @@ package rolloutapi
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -11,7 +12,7 @@ import (
 func (s *api) plans() {
 	versioned := rest.Versioned(func(ctx context.Context, name string) (string, error) {
 		r, err := s.Rollouts.Get(ctx, name)
-		return rest.Etag(r.Revision), err
+		return fmt.Sprint(r.State, r.StateTime.UnixMilli()), err // not the revision: each step of a node changes that
 	})
 	for operation, effects := range map[string][]string{
 		"resumeRollout": {"further nodes start as planned", "nodes that failed are retried"},

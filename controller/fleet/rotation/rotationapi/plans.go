@@ -2,6 +2,7 @@ package rotationapi
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
@@ -10,7 +11,7 @@ import (
 )
 
 func (s *api) plans() {
-	versioned := rest.Versioned(s.etag)
+	versioned := rest.Versioned(s.phaseVersion)
 	s.Dangerous(rest.Danger{Describe: s.describeResume,
 		Effects: []string{"further nodes start when their checks pass", "nodes that failed are retried"}}, "resumeRotation")
 	s.Dangerous(rest.Danger{Describe: versioned, Effects: []string{
@@ -22,16 +23,17 @@ func (s *api) plans() {
 	s.Dangerous(rest.Danger{Grave: true, HashInBody: true, Action: plan.RetireRoot, Describe: s.describeRetire}, "retireRotation")
 }
 
-func (s *api) etag(ctx context.Context, name string) (string, error) {
+// phaseVersion binds a plan to the rotation's phase. The revision changes with each step, while a person reads the plan.
+func (s *api) phaseVersion(ctx context.Context, name string) (string, error) {
 	r, err := s.Rotations.Get(ctx, name)
-	return rest.Etag(r.Revision), err
+	return fmt.Sprint(r.Phase, r.PhaseTime.UnixMilli()), err
 }
 
 func (s *api) describeSetAside(ctx context.Context, c *rest.Call, p *plan.Plan) (err error) {
 	member := rest.BodyOf[RotationAside](c).Member
 	p.Add("%s no longer blocks the phase while it is down", member)
 	p.Add("if it starts with its old files, it may be cut off from its peers until its agent has updated them")
-	p.Version, err = s.etag(ctx, c.Name)
+	p.Version, err = s.phaseVersion(ctx, c.Name)
 	p.Version += member
 	return err
 }
@@ -79,6 +81,6 @@ func describeExceptions(p *plan.Plan, clients []string) {
 
 func (s *api) describeResume(ctx context.Context, c *rest.Call, p *plan.Plan) (err error) {
 	describeExceptions(p, rest.BodyOf[RotationControl](c).Except)
-	p.Version, err = s.etag(ctx, c.Name)
+	p.Version, err = s.phaseVersion(ctx, c.Name)
 	return err
 }

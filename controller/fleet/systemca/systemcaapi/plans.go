@@ -2,6 +2,7 @@ package systemcaapi
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -10,7 +11,7 @@ import (
 func (s *api) plans() {
 	versioned := rest.Versioned(func(ctx context.Context, name string) (string, error) {
 		r, err := s.SystemCA.Get(ctx, name)
-		return rest.Etag(r.Revision), err
+		return fmt.Sprint(r.Phase, r.PhaseTime.UnixMilli()), err // not the revision: each step changes that
 	})
 	s.Dangerous(rest.Danger{Describe: versioned, Effects: []string{"controllers and agents continue when their checks pass"}},
 		"resumeSystemRotation")
