@@ -123,9 +123,6 @@ func decideSet(in *state.Deciding, c *clusterv1.SetMigration) (*result, error) {
 	in.Record(event)
 	return r.advanceWith(in, func(f facts) error {
 		err := r.applyVerb(f, c)
-		if err == nil && c.Verb == Back {
-			r.noteGrowth()
-		}
 		if err == nil && followsLaterRuns {
 			r.skipUndonePasses(f)
 		}
@@ -168,6 +165,7 @@ func (r *run) applyVerb(f facts, c *clusterv1.SetMigration) error {
 
 // beginRollback abandons the current pass and starts the rollback.
 func (r *run) beginRollback(f facts) {
+	r.noteGrowth()
 	if r.Back { // an aborted rollback continues where it stopped
 		r.retryFailed(f)
 		return

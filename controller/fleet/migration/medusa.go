@@ -75,16 +75,19 @@ func ReadSecured(ctx context.Context, q state.Querier, cluster string) (Secured,
 	if err != nil {
 		return Secured{}, fmt.Errorf("read the migrations of %s: %w", cluster, err)
 	}
+	return securedBy(runs), nil
+}
 
-	for _, r := range runs { // newest first
+func securedBy(newestFirst []*run) Secured {
+	for _, r := range newestFirst {
 		if r.Secure == nil || r.Back {
 			continue
 		}
 		if hasLogins := !r.Secure.skips(StageLogins); r.Secure.RolesWritten || r.State == Done || !hasLogins {
-			return Secured{HasRoles: true, HasLogins: hasLogins}, nil
+			return Secured{HasRoles: true, HasLogins: hasLogins}
 		}
 	}
-	return Secured{}, nil
+	return Secured{}
 }
 
 // stoppedBackups names each node whose Medusa would fail after the step, or would write empty backups.

@@ -62,6 +62,66 @@ func TestNoStepStopsMedusasBackups(t *testing.T) {
 	r.gives(held, "it logs in as cassandra", asCassandra)
 	r.gives("", "it has another role", stock)
 	r.gives("", "cassandra stays", asCassandra, skipping(StageRetire))
+	r.gives(held, "its node has no more step", asCassandra, done("a"))
+	r.gives("", "the way back", asCassandra, goingBack)
+
+	r = inPass(t, tlschange.Require, func(s *scene) any {
+		return codes(s.newStep(s.facts, beforeEdit, s.some("a"), tlschange.Encrypt, tlschange.Require).stoppedBackups())
+	}, stock)
+	r.gives(held, "a step that demands more")
+	r.gives("", "never holds the way back", goingBack)
+}
+
+func TestAHeldBackupNeedsAPersonUnlessTheAgentIsAtWork(t *testing.T) {
+	r := inPass(t, tlschange.Require, func(s *scene) any { return s.step(beforePass, "a").stoppedBackups()[0].NeedsPerson })
+	r.gives(false, "the agent serves it", withMedusa(&agentv1.MedusaFacts{IsRead: true, AgentServes: true}))
+	r.gives(true, "the agent has failed", withMedusa(&agentv1.MedusaFacts{IsRead: true, AgentServes: true, Problem: "the disk is full"}))
+	r.gives(true, "the agent leaves it alone", withMedusa(&agentv1.MedusaFacts{IsRead: true}))
+}
+
+// draftOf returns the plan of a scene whose nodes have reported.
+func draftOf(s *scene, roles *RingRoles) *draft {
+	d := &draft{run: s.run, facts: s.facts, roles: roles}
+	for _, n := range s.nodes {
+		d.reported = append(d.reported, hostnames.Node{Instance: &agentv1.InstanceFacts{HasMedusa: n.Migration.Doors.Medusa != nil, Migration: n.Migration}})
+	}
+	return d
+}
+
+func medusaOnB(found *agentv1.MedusaFacts) change {
+	return onNodes("b", func(n *move.Standing) { n.Migration.Doors.Medusa = found })
+}
+
+func TestAgentsServeMedusaOnlyIfEachOneDoes(t *testing.T) {
+	served := withMedusa(&agentv1.MedusaFacts{AgentServes: true})
+
+	r := inPass(t, 0, func(s *scene) any { return draftOf(s, nil).agentsServeMedusa() })
+	r.gives(true, "one node has it", served)
+	r.gives(false, "no node has it")
+	r.gives(false, "another agent does not serve it", served, medusaOnB(&agentv1.MedusaFacts{}))
+	r.gives(false, "with controllers of 1.2", served, before13)
+}
+
+func TestWhenAClusterHasTheRolesForMedusasBundle(t *testing.T) {
+	written := &run{Secure: &securing{RolesWritten: true}}
+	withLogins := Secured{HasRoles: true, HasLogins: true}
+
+	for name, c := range map[string]struct {
+		newestFirst []*run
+		want        Secured
+	}{
+		"no run":              {},
+		"the roles are there": {[]*run{written}, withLogins},
+		"they are to come":    {[]*run{{Secure: &securing{}}}, Secured{}},
+		"the run has ended":   {[]*run{{Secure: &securing{}, State: Done}}, withLogins},
+		"it adds no logins":   {[]*run{{Secure: &securing{Skipped: []string{StageLogins}}}}, Secured{HasRoles: true}},
+		"it goes back":        {[]*run{{Secure: written.Secure, Back: true}}, Secured{}},
+		"a restart came next": {[]*run{{State: Done}, written}, withLogins},
+	} {
+		if got := securedBy(c.newestFirst); got != c.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
+		}
+	}
 }
 
 func TestOnlyFinalizedControllersTakeMedusaAsAClient(t *testing.T) {
@@ -74,11 +134,7 @@ func TestOnlyFinalizedControllersTakeMedusaAsAClient(t *testing.T) {
 
 func TestFindingMedusaGivesItARole(t *testing.T) {
 	ask := func(roles *RingRoles) func(*scene) any {
-		return func(s *scene) any {
-			n := s.node("a").Migration
-			reported := []hostnames.Node{{Instance: &agentv1.InstanceFacts{HasMedusa: n.Doors.Medusa != nil, Migration: n}}}
-			return fmt.Sprint((&draft{run: s.run, facts: s.facts, reported: reported, roles: roles}).foundApplications())
-		}
+		return func(s *scene) any { return fmt.Sprint(draftOf(s, roles).foundApplications()) }
 	}
 	stock, served := withMedusa(&agentv1.MedusaFacts{IsRead: true}), withMedusa(&agentv1.MedusaFacts{IsRead: true, AgentServes: true})
 	noRoles := skipping(stageNames(func(x *stage) bool { return x.writesRoles })...)
@@ -93,6 +149,10 @@ func TestFindingMedusaGivesItARole(t *testing.T) {
 	r.gives(nothing, "it has a bundle", withMedusa(&agentv1.MedusaFacts{HasBundle: true}))
 	r.gives(nothing, "no roles are written", stock, noRoles)
 	r.gives(nothing, "unknown roles", stock, fromOrigin(requireLogins))
+	r.gives(onlyRole, "only another node's keeps its login", served, medusaOnB(&agentv1.MedusaFacts{AgentServes: true, KeepsLogin: true}))
+	r.gives(withFile, "only another node's is served", stock, medusaOnB(&agentv1.MedusaFacts{AgentServes: true}))
+	r.gives(nothing, "it is served, but no roles are written", served, noRoles)
+	inPass(t, 0, ask(&RingRoles{})).gives(nothing, "CSM has no superuser to add a role", served, noRoles)
 	inPass(t, 0, ask(&RingRoles{})).gives(withFile, "known roles", stock, fromOrigin(requireLogins))
 	inPass(t, 0, ask(&RingRoles{HasOwnSuperuser: true})).gives(onlyRole, "a secured ring", served, noRoles)
 }

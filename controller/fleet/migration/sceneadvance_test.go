@@ -30,6 +30,7 @@ func TestARunRestartsOnlyWhileAllIsWell(t *testing.T) {
 	r := ruleOf(t, MutualTLS, tlschange.Accept, "a b c", decided, ready("abc"))
 	r.gives("running 1 [a] restarting", "all is well")
 	r.gives("aborted 1 []", "it has ended", inState(Aborted), func(s *scene) { s.Ended = 1 })
+	r.gives("aborted 1 []", "each member was replaced", func(s *scene) { s.members = nil })
 	r.gives("halted 1 [] halted", "it is halted", inState(Halted))
 	r.gives("halted 1 [] halted", "a node fails", failed)
 	r.gives("running 1 [] frozen", "the next node is frozen", func(s *scene) { s.frozen["a"] = "frozen" })
@@ -346,4 +347,49 @@ func TestTheEditIsWhatTheAgentWouldWrite(t *testing.T) {
 	r = inPass(t, tlschange.Require, func(s *scene) any { return len(s.missingChanges(s.member("a"), s.node("a"))) > 0 })
 	r.gives(true, "an old file")
 	r.gives(false, "an unreadable file", noFile)
+}
+
+func TestADriftNamesTheFlagThatTheControllersKnow(t *testing.T) {
+	r := ruleOf(t, MutualTLS, tlschange.Accept, "a b c", func(s *scene) any {
+		s.noteReports(s.facts)
+		return strings.Contains(s.Note, "--out-dir")
+	}, done("a"), fileAt("a", 0))
+	r.gives(true, "after the upgrade")
+	r.gives(false, "with controllers of 1.2", before13)
+}
+
+func TestANodeWhoseStepHasFailedRestartsFirst(t *testing.T) {
+	failed := onNodes("c", func(n *move.Standing) { n.Migration.AwaitsRetry = true })
+
+	r := inPass(t, tlschange.Accept, func(s *scene) any { return s.those(func(m *member) bool { return s.mayBeBroken(s.facts, m) }) })
+	r.gives("c", "it runs", failed)
+	r.gives("", "it is down, and so counts as missing", failed, stopped("c"))
+	r.gives("", "the way back", failed, goingBack)
+	r.gives("", "with controllers of 1.2", failed, before13)
+}
+
+func TestARollbackSeesThatASingleNodeHasGotAPeer(t *testing.T) {
+	r := ruleOf(t, Secure, tlschange.Require, "a b", func(s *scene) any {
+		s.Secure.Alone = true
+		s.beginRollback(s.facts)
+		return s.Secure.Alone
+	})
+	r.gives(false, "while a node restarts", restarting("a"))
+}
+
+func TestThePlanWarnsThatItEndsAnAdoption(t *testing.T) {
+	r := inPass(t, 0, func(s *scene) any {
+		var a advice
+		draftOf(s, nil).warnOfPeerCA(&a)
+		return len(a.warnings)
+	})
+	r.gives(0, "no adoption")
+	r.gives(1, "an adoption that can still go back", func(s *scene) { s.Secure.EndsAdoption = true })
+}
+
+func TestOnlyAStageWithRolesDelaysTheFiles(t *testing.T) {
+	p := SecureProgress{Stages: []SecureStage{{State: "pending"}, {State: "done", WritesRoles: true}}}
+	if p.hasRolesToWrite() {
+		t.Error("got roles to write, want none")
+	}
 }

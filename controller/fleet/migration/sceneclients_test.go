@@ -328,6 +328,11 @@ func TestABriefClientHoldsAStepThatMayCutItOff(t *testing.T) {
 	inPass(t, tlschange.Require, gateAt(beforeRetire, step.briefClients), skipping(StageLogins), done("abcdefghi")).
 		gives("brief-client", "it may be cassandra", brief("c", 0))
 
+	r = inPass(t, tlschange.Require, func(s *scene) any { return s.step(beforePass, "a").historyGap() != "" },
+		onLook("c", func(l *ring.Look) { l.History.Full = true }))
+	r.gives(true, "the history is incomplete")
+	r.gives(false, "but no gate reads it", func(s *scene) { s.Spec.Quiet = 0 })
+
 	needs := func(impact clientImpact) func(*scene) any {
 		return func(s *scene) any { return s.needsOfUnknown(impact) }
 	}

@@ -161,6 +161,7 @@ func TestWhichNodesEditTheirFilesEarly(t *testing.T) {
 		s.Secure.Canaries, s.Secure.Cleared = []string{"dc0"}, []string{"dc0"}
 	})
 	r.gives("b", "settings that can cut off clients")
+	r.gives("b", "only logins are new", encrypted, done("a"))
 	r.gives("bc", "a node that is down", stopped("c"))
 	r.gives("b", "a node that only a peer sees down", seenDown("c"))
 	r.gives("b", "a node whose agent is away", away("c"))

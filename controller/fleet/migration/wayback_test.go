@@ -3,8 +3,10 @@ package migration_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -102,5 +104,23 @@ func TestASingleNodeThatHasGotAPeerGoesBackInThreePasses(t *testing.T) {
 	r.allRun(stock)
 	if got := len(r.restarts); got != 6 {
 		t.Errorf("restarts: got %d, want 6", got)
+	}
+}
+
+func TestARunOfADeletedClusterDoesNotTouchItsSuccessor(t *testing.T) {
+	r := withDoors(t, stock)
+	old := r.finish(r.spec)
+	for len(r.nodes) > 0 {
+		node := r.nodes[len(r.nodes)-1].Node
+		r.remove()
+		r.must(r.w.Fleet.Forget(t.Context(), node, "test", "ada"))
+	}
+	r.must(r.w.Fleet.Forget(t.Context(), r.spec.Cluster, "test", "ada"))
+	r.w.Log.Clock.Advance(time.Hour)
+
+	r.w.Join(r.w.Cluster("prod"), "other")
+	r.name = old
+	if err := r.set(migration.Back, nil, nil); !fault.HasReason(err, "migration-state") {
+		t.Errorf("the rollback: got %v, want a refusal", err)
 	}
 }

@@ -118,3 +118,17 @@ func TestTrustDoesNotGrowDuringARollout(t *testing.T) {
 	_, err := w.fleet.GrowTrust(ctx, cluster, ann)
 	wantReason(t, err, "in-rollout")
 }
+
+func TestTheWavesOfAnAutomaticRotationLetTrustGrowButKeepTheirStores(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, "r1", "r2")
+	s := w.spec()
+	s.Waived = []string{rollout.WaiveRevoked}
+	w.start(s)
+
+	if _, err := w.fleet.GrowTrust(ctx, cluster, ann); err != nil {
+		t.Errorf("grow the trust: %v", err)
+	}
+	_, err := w.fleet.RequestRenewal(ctx, w.nodes[1].name, "", "now", ann)
+	wantReason(t, err, "in-rollout")
+}

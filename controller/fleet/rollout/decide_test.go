@@ -207,3 +207,22 @@ func TestWindowsAreUTCAndMayCrossMidnight(t *testing.T) {
 		}
 	}
 }
+
+func TestAHaltIsWordedAsTheReleaseDidUntilTheUpgradeIsFinalized(t *testing.T) {
+	t.Parallel()
+	f := Facts{Nodes: three(Proved, Failed, Pending), Failures: 1}
+	now := f.haltReason()
+
+	f.storesReleasedNotes = true
+	if before := f.haltReason(); before == now {
+		t.Errorf("got the note %q from both releases", now)
+	}
+}
+
+func TestOnlyThreeReasonsAreSpelledOut(t *testing.T) {
+	t.Parallel()
+	reasons := slices.Repeat(Facts{State: Paused}.stoppedReasons(), 9)
+	if got := strings.Count(Describe(reasons), reasons[0].Cause.Message()); got != 3 {
+		t.Errorf("got %d reasons, want 3", got)
+	}
+}

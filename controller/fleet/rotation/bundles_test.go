@@ -72,3 +72,17 @@ func TestNoWaveOfLeavesBeginsUntilBundlesTrustTheNewCAOrAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAgentRenewsTheBundleOfItsNode(t *testing.T) {
+	t.Parallel()
+	r := row{kind: Root, phase: phases.Reissue, before: "old", after: "new", sumsAfter: [][]byte{{2}}}
+	remedyFor := func(owner string) string {
+		b := bundle.Bundle{Versions: []bundle.Version{{State: bundle.Active, Authority: "old"}}}
+		b.Cluster, b.Owner = "tenants/default/clusters/prod", owner
+		return r.breakingVersions(b, nil)[0].remedy
+	}
+
+	if got := remedyFor("tenants/default/clusters/prod/nodes/n1"); got == remedyFor("tenants/default/applications/orders") {
+		t.Errorf("got the remedy of an application: %s", got)
+	}
+}

@@ -95,8 +95,7 @@ func (s *viewLoader) evictionOrders(v View) (*agentv1.LinkOrders, error) {
 
 	var suspects []string
 	for _, p := range former {
-		n := move.StandingOf(standings, p.Node)
-		if p.Why == removal.Stolen || n != nil && n.Agent == record.Revoked { // otherwise its successor has reported the addresses
+		if isSuspect(p, move.StandingOf(standings, p.Node)) {
 			suspects = append(suspects, p.Node)
 		}
 	}
@@ -106,6 +105,11 @@ func (s *viewLoader) evictionOrders(v View) (*agentv1.LinkOrders, error) {
 		o.Groups = append(o.Groups, &agentv1.PeerGroup{Addresses: some})
 	}
 	return o, nil
+}
+
+// isSuspect reports whether the addresses that a node has reported may be those of a former peer, and not of its successor.
+func isSuspect(p peers.FormerPeer, n *move.Standing) bool {
+	return p.Why == removal.Stolen || n != nil && n.Agent == record.Revoked
 }
 
 // keptAddresses takes the full names of the suspects. It is pure.

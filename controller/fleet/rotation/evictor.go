@@ -62,6 +62,32 @@ func isStolen(p peers.FormerPeer) bool { return p.Why == removal.Stolen }
 func (e eviction) hasTheft() bool  { return slices.ContainsFunc(e.former, isStolen) }
 func (e eviction) isRunning() bool { return e.newest.name != "" && !e.newest.phase.Ended() }
 
+// isOurs reports whether an automatic rotation runs.
+func (e eviction) isOurs() bool { return e.isRunning() && e.newest.isAutomatic() }
+
+// An evictorStep is what the leader does about a cluster's automatic rotation.
+type evictorStep int
+
+const (
+	leaveEviction evictorStep = iota
+	startEviction
+	hurryEviction
+	stopEviction
+)
+
+// nextStep is pure.
+func (e eviction) nextStep() evictorStep {
+	switch {
+	case e.isOurs() && !e.isManaged:
+		return stopEviction
+	case e.isOurs() && e.hasTheft() && e.newest.bake > 0:
+		return hurryEviction
+	case !e.isManaged, e.whyNotNow() != nil:
+		return leaveEviction
+	}
+	return startEviction
+}
+
 // isUrgent reports whether a theft calls for a rotation now. It does not if the last one had its chance, so that a CA which no rotation
 // can remove, or an operator's rollback, causes no endless series.
 func (e eviction) isUrgent() bool {
@@ -129,7 +155,7 @@ func readEvictions(ctx context.Context, q state.Querier, now time.Time) (out []e
 		if err != nil {
 			return nil, fmt.Errorf("read the former peers of %s: %w", cluster, err)
 		}
-		if len(e.former) > 0 || e.isRunning() && e.newest.isAutomatic() {
+		if len(e.former) > 0 || e.isOurs() {
 			out = append(out, e)
 		}
 	}
@@ -190,14 +216,12 @@ const evictorActor = "former peers"
 
 func (x *Evictor) advance(ctx context.Context, e eviction) error {
 	r, c := x.Rotations, e.startCommand()
-	isOurs := e.isRunning() && e.newest.isAutomatic()
-
-	switch {
-	case isOurs && !e.isManaged:
+	switch step := e.nextStep(); {
+	case step == stopEviction:
 		return r.propose(ctx, e.cluster, evictorActor, "", &clusterv1.StopEviction{Name: e.newest.name})
-	case isOurs && e.hasTheft() && e.newest.bake > 0:
+	case step == hurryEviction:
 		return r.propose(ctx, e.cluster, evictorActor, c.Reason, c)
-	case !e.isManaged, e.whyNotNow() != nil, x.recentFailure(e) != "":
+	case step == leaveEviction, x.recentFailure(e) != "":
 		return nil
 	}
 

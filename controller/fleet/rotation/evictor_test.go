@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -48,6 +50,74 @@ func TestWhenAnAutomaticRotationStarts(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: got the wait %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestWhatTheLeaderDoesAboutAnEviction(t *testing.T) {
+	ours := row{name: "r1", phase: phases.Reissue, relaxed: []string{relaxByHand}, bake: routineBake}
+	hurried, ended, byOperator := ours, ours, ours
+	hurried.bake, ended.phase, byOperator.relaxed = 0, phases.Done, nil
+	removed, stolen := []peers.FormerPeer{{Why: removal.Removed}}, []peers.FormerPeer{{Why: removal.Stolen}}
+
+	for name, c := range map[string]struct {
+		eviction
+		want evictorStep
+	}{
+		"a removal":                       {eviction{former: removed, isManaged: true}, startEviction},
+		"a removal in a run":              {eviction{former: removed, isManaged: true, isMigrating: true}, leaveEviction},
+		"the removal of the last node":    {eviction{former: removed}, leaveEviction},
+		"it runs":                         {eviction{former: removed, isManaged: true, newest: ours}, leaveEviction},
+		"it runs, and no node is left":    {eviction{former: removed, newest: ours}, stopEviction},
+		"it has ended, and none is left":  {eviction{former: removed, newest: ended}, leaveEviction},
+		"an operator's, and none is left": {eviction{former: removed, newest: byOperator}, leaveEviction},
+		"a theft while it runs":           {eviction{former: stolen, isManaged: true, newest: ours}, hurryEviction},
+		"it hurries already":              {eviction{former: stolen, isManaged: true, newest: hurried}, leaveEviction},
+		"a theft in an operator's":        {eviction{former: stolen, isManaged: true, newest: byOperator}, leaveEviction},
+	} {
+		c.now = time.Date(2027, 1, 9, 12, 0, 0, 0, time.UTC)
+		if got := c.nextStep(); got != c.want {
+			t.Errorf("%s: got the step %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestATheftIsReportedApartFromRemovals(t *testing.T) {
+	e := eviction{cluster: "tenants/default/clusters/prod", former: []peers.FormerPeer{{Why: removal.Removed}, {Why: removal.Stolen}}}
+	if c := e.condition(Reason{}); c.Type != stolenPeer.Type || c.Affected != 1 {
+		t.Errorf("got %s for %d nodes, want %s for 1", c.Type, c.Affected, stolenPeer.Type)
+	}
+}
+
+func TestAResumeWithdrawsFailedRequestsAndOpenEvictions(t *testing.T) {
+	asked := func(stage ring.LinkStage, isOpen bool) (m Member) {
+		m.Cycling, m.closing.stage = isOpen, stage
+		return m
+	}
+
+	for name, c := range map[string]struct {
+		member Member
+		want   int
+	}{
+		"an open eviction":     {asked(ring.Strangers, true), 1},
+		"an answered eviction": {asked(ring.Strangers, false), 0},
+		"another open request": {asked(ring.WithinRack, true), 0},
+	} {
+		d := machine{}.newDecider(nil, row{})
+		d.retryLinks(View{Members: []Member{c.member}})
+		if got := len(d.result.Effects); got != c.want {
+			t.Errorf("%s: got %d withdrawals, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestARequestHasLapsedOnlyIfTheAnswerIsToIt(t *testing.T) {
+	l := ring.NodeLinks{Request: &ring.LinkRequest{Generation: 9}, Result: "lapsed"}
+	for cycled, want := range map[uint64]bool{8: false, 9: true} {
+		var m Member
+		l.Cycled = cycled
+		if m.setStage(l, 1); m.closing.hasLapsed != want {
+			t.Errorf("an answer to request %d: got %t, want %t", cycled, m.closing.hasLapsed, want)
 		}
 	}
 }
@@ -92,5 +162,22 @@ func TestAWildcardIsNoAddressOfANode(t *testing.T) {
 	got := addressesOf("10.0.0.1", ring.NodeLinks{Sources: []string{"0.0.0.0", "::"}})
 	if want := []netip.Addr{netip.MustParseAddr("10.0.0.1")}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestTheAddressesOfASuccessorAreKeptUnlessAKeyWasStolenThere(t *testing.T) {
+	for name, c := range map[string]struct {
+		why  removal.Cause
+		node *move.Standing
+		want bool
+	}{
+		"removed":              {removal.Removed, &move.Standing{Agent: record.Revoked}, true},
+		"replaced":             {removal.Replaced, &move.Standing{Agent: record.Active}, false},
+		"stolen, and rejoined": {removal.Stolen, &move.Standing{Agent: record.Active}, true},
+		"deleted":              {removal.Removed, nil, false},
+	} {
+		if got := isSuspect(peers.FormerPeer{Why: c.why}, c.node); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
 	}
 }

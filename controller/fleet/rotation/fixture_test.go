@@ -59,6 +59,7 @@ type world struct {
 	fleet       *fleet.Fleet
 	joining     *joining.Joining
 	rotations   *rotation.Rotations
+	keyring     *keyring.Keyring
 	authorities *authority.Authorities
 	issuance    *issuance.Issuance
 	nodes       []*member
@@ -165,11 +166,11 @@ func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.
 	w.log.OnSignal(t, rollout.StepSignal, rollout.New(w.log.Store, w.log, w.log.Clock).Watch)
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	w.must(err)
-	ring := keyring.New(w.log.Store, w.log, kek, "csm1")
+	w.keyring = keyring.New(w.log.Store, w.log, kek, "csm1")
 	recovery, _, err := keyring.NewRecovery()
 	w.must(err)
-	w.must(ring.Initialise(ctx, "test", recovery))
-	w.authorities = authority.New(w.log.Store, w.log, ring, w.log.Clock, rand.Reader, authority.Options{})
+	w.must(w.keyring.Initialise(ctx, "test", recovery))
+	w.authorities = authority.New(w.log.Store, w.log, w.keyring, w.log.Clock, rand.Reader, authority.Options{})
 	_, err = w.authorities.Genesis(ctx, "0123456789abcdef", "test")
 	w.must(err)
 	for i, id := range []string{"old", "young"} {
