@@ -115,7 +115,7 @@ func (s step) noteCleared() {
 // hasSeenAllRoles reports whether a canary has shown the clients' roles in each data centre.
 func (r *run) hasSeenAllRoles(f facts) bool {
 	for _, n := range f.nodes {
-		if !r.hasWatchedCanary(n.Datacenter) || !slices.Contains(r.Secure.Canaries, n.Datacenter) {
+		if !r.hasWatchedCanary(n.Datacenter) {
 			return false
 		}
 	}

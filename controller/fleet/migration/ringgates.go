@@ -77,7 +77,7 @@ func (s step) unpreparedNodes() (out []Reason) {
 			}
 			out = append(out, Reason{Code: "edit-by-hand", Node: m.node, NeedsPerson: true,
 				Cause: cause.Cause{Code: cause.EditByHand, Node: m.node, Detail: strings.Join(lines, "; ")}})
-		case phase != agentv1.StepPhase_STEP_PHASE_UNSPECIFIED && n.Migration.Detail != "":
+		case phase != agentv1.StepPhase_STEP_PHASE_UNSPECIFIED:
 			out = append(out, rollout.NodeReason("preparing", m.node, cause.Cause{Code: cause.Preparing, Detail: n.Migration.Detail}))
 		default:
 			out = append(out, rollout.NodeReason("preparing", m.node, cause.Cause{Code: cause.Preparing}))

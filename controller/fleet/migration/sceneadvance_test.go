@@ -45,6 +45,7 @@ func TestARunRestartsOnlyWhileAllIsWell(t *testing.T) {
 
 	r.gives("running 1 [bc] restarting restarting", "a rack has a free place", byRack, done("a"), restarting("b"), inOneRack)
 	r.gives("running 1 [c] restarting", "the last node restarts", byRack, done("ab"), restarting("c"))
+	r.gives("running 1 [a] restarting", "no gate is asked while no place is free", restarting("a"), outsideWindow)
 
 	r.gives("halted 1 [] halted", "a file is put back", done("a"), fileAt("a", 0))
 	r.gives("halted 1 [] halted", "a node has started with an old file", done("a"), runsAt("a", 0), fileAt("a", 1))
@@ -366,6 +367,12 @@ func TestANodeWhoseStepHasFailedRestartsFirst(t *testing.T) {
 	r.gives("", "it is down, and so counts as missing", failed, stopped("c"))
 	r.gives("", "the way back", failed, goingBack)
 	r.gives("", "with controllers of 1.2", failed, before13)
+
+	inPass(t, tlschange.Accept, func(s *scene) any { return named(s.nextMembers(s.facts)) }).gives("c", "before the canary", failed)
+}
+
+func TestARunWithoutAPromiseNeedsNoKeyspaces(t *testing.T) {
+	inPass(t, tlschange.Accept, func(s *scene) any { return s.whyUnchecked(s.facts, s.member("a")) }).gives("", "none is known")
 }
 
 func TestARollbackSeesThatASingleNodeHasGotAPeer(t *testing.T) {

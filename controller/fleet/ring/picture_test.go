@@ -243,3 +243,16 @@ func TestLoginsFailAtTheLevelThatCassandraReadsRolesAt(t *testing.T) {
 		expect(t, c.name, p.LoginOutage(nameOf('a'), RoleReadLevel(c.level, c.version)) != "", c.want)
 	}
 }
+
+func TestOnlyAWholeListGivesTheNamesOfAllKeyspaces(t *testing.T) {
+	names := func(unnamed uint32) int {
+		first, second := keyspaceReport(0, 3, "logs"), keyspaceReport(0, 3, "shop")
+		first.facts.Keyspaces.Groups[0].Unnamed = unnamed
+
+		var p Picture
+		p.addKeyspaces(testCluster, []healthReport{first, second}, reportTime)
+		return len(p.Names)
+	}
+	expect(t, "all are named", names(0), 2)
+	expect(t, "some are only counted", names(7), 0)
+}

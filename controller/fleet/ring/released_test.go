@@ -131,3 +131,10 @@ func TestWithSummariesARestartWaitsUnlessEachQuorumSurelyStays(t *testing.T) {
 		expect(t, c.name, blockersIn(p, c.restart, p.nodes(c.missing)), c.want)
 	}
 }
+
+func TestASummaryNeedsAReportAndEachRack(t *testing.T) {
+	expect(t, "reports without a summary", hasOnlySummaries([]healthReport{{facts: &agentv1.HealthFacts{}}}), false)
+
+	p := summarised("a b c", placing(3))
+	expectPhrase(t, "a node without a rack", p.summary.whyOneByOne(append(p.nodes("abc"), Node{Name: "z"})), "rack of z")
+}

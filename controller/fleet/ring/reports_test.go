@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -297,4 +298,23 @@ func TestNodesDialEachOtherAtTheAddressesThatTheyReport(t *testing.T) {
 	expect(t, "route to itself, which NAT may not have", route('a', 'a'), "")
 	expect(t, "route to a removed node", route('a', 'z'), "")
 	expect(t, "route of a removed node", route('z', 'a'), "")
+}
+
+func TestAReportWithItsClientsInOnePartIsStoredOnce(t *testing.T) {
+	r, c := enrolled(t, "a"), &clusterv1.AgentReported{}
+	r.must(EncodeHealth(c, &agentv1.InstanceFacts{Clients: clientsAt("x")}))
+	lastSeen := func() time.Time {
+		_, err := r.apply('a', "", c)
+		r.must(err)
+		return read(r, Clients).Clients[0].Last
+	}
+
+	first := lastSeen()
+	r.Clock.Advance(time.Minute)
+	expect(t, "the sighting after a repeated report", lastSeen(), first)
+}
+
+func TestAnAgentsErrorExplainsAnUnknownRing(t *testing.T) {
+	expect(t, "no report", whyNoViews(nil).Code, cause.NoRingReport)
+	expect(t, "a failed one", whyNoViews([]View{{failed: "no JMX"}}).Code, cause.RingUnlisted)
 }

@@ -62,6 +62,9 @@ func TestWhatHoldsANode(t *testing.T) {
 		{"the ring lacks the node", Need{}, func(m ring) { m[0].HostID, m[0].Witnesses[0].Lacks = "", true }, "member-unseen"},
 
 		{"a quorum fails", Need{}, func(m ring) { m[1].Witnesses[0].Probe = failing("system_distributed.t", "QUORUM") }, "quorum-failed"},
+		{"a quorum answers", Need{}, func(m ring) {
+			m[1].Witnesses[0].Probe = &RangeProbe{Answers: []ProbeAnswer{{Consistency: "QUORUM", OK: true}}}
+		}, ""},
 		{"only ALL fails", Need{}, func(m ring) { m[1].Witnesses[0].Probe = failing("shop.t", "ALL") }, ""},
 		{"an excused rack holds the default table", excusesC, func(m ring) { m[1].Witnesses[0].Probe = failing("system_distributed.t", "QUORUM") }, ""},
 		{"an excused rack holds a quorum of data", excusesC, func(m ring) {
@@ -107,4 +110,13 @@ func TestOnlyNodesWithANewComplaintAreAskedAgain(t *testing.T) {
 	seeDown(0, "c", 4)
 	seeDown(4, "d", 5)
 	expect(t, "objectors", strings.Join(h.Objectors(5, 9, nil), ""), "ab")
+}
+
+func TestACauseNamesTheNodeOrElseItsAddress(t *testing.T) {
+	expect(t, "a node", MemberHealth{Node: nameOf('a')}.nodeOrAddress(), nameOf('a'))
+	expectPhrase(t, "a member without an agent", MemberHealth{Address: "192.0.2.1"}.nodeOrAddress(), "192.0.2.1")
+}
+
+func TestAWitnessSaysWhyItHasReadNoRange(t *testing.T) {
+	expectPhrase(t, "detail", whyUnprobed([]Witness{{Node: "a"}, {Node: "b", Unprobed: "no login"}}), "b: no login")
 }
