@@ -118,5 +118,5 @@ func TestACauseNamesTheNodeOrElseItsAddress(t *testing.T) {
 }
 
 func TestAWitnessSaysWhyItHasReadNoRange(t *testing.T) {
-	expectPhrase(t, "detail", whyUnprobed([]Witness{{Node: "a"}, {Node: "b", Unprobed: "no login"}}), "b: no login")
+	expectPhrase(t, "detail", whyUnprobed([]Witness{{Node: "a"}, {Node: nameOf('b'), Unprobed: "no login"}}), "b: no login")
 }
