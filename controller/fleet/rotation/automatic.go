@@ -41,16 +41,13 @@ func automatic(cluster string) Wanted {
 
 // decideStartEviction starts an automatic rotation, or gives the running one another pace and reason.
 func (m machine) decideStartEviction(in *state.Deciding, c *clusterv1.StartEviction) (*result, error) {
-	if !in.InForce(state.Release13) {
-		return nil, state.NotUpgraded("automatic rotations begin when the upgrade of the controllers is finalized")
-	}
 	bake := time.Duration(c.BakeMs) * time.Millisecond
-	r, isRunning, err := runningRotation(in.Context(), in.Querier(), c.Cluster)
+	r, _, err := runningRotation(in.Context(), in.Querier(), c.Cluster)
 	if err != nil {
 		return nil, err
 	}
 
-	if isRunning && r.isAutomatic() {
+	if r.isAutomatic() {
 		r.bake, r.reason = bake, c.Reason
 		d := m.newDecider(in, r)
 		d.saveRow()
@@ -87,8 +84,8 @@ func (m machine) decideStopEviction(in *state.Deciding, c *clusterv1.StopEvictio
 
 // replaceAutomatic abandons the cluster's automatic rotation for an emergency.
 func (d *decider) replaceAutomatic() error {
-	r, isRunning, err := runningRotation(d.in.Context(), d.in.Querier(), d.r.cluster)
-	if isRunning && r.isAutomatic() {
+	r, _, err := runningRotation(d.in.Context(), d.in.Querier(), d.r.cluster)
+	if r.isAutomatic() {
 		d.result.Abandonment = &resultsv1.RotationResult_Abandonment{Rotation: r.name, Why: "an emergency rotation takes its place"}
 	}
 	return err

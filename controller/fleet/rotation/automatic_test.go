@@ -47,7 +47,11 @@ func TestAnAutomaticRotationEndsWithoutARevokedMemberAndForgetsIt(t *testing.T) 
 	w.run(20)
 	phaseIs(t, w.get(name), phases.Retire)
 	for range w.nodes {
-		w.asked().finishRequest("done", 2)
+		m := w.asked()
+		if kept := m.target().CycleOrders.Groups[0].Addresses; len(kept) != 2 {
+			t.Errorf("the connections that stay: got %v, want those of the two other members", kept)
+		}
+		m.finishRequest("done", 2)
 	}
 
 	r := w.get(name)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -172,4 +173,43 @@ func TestAnEvictionWithoutAFormerPeerIsNotReportedButStops(t *testing.T) {
 	w.log.Clock.Advance(100 * 24 * time.Hour) // their keys have expired
 	w.must(x.Run(ctx))
 	phaseIs(t, w.get(name), phases.RolledBack)
+}
+
+func TestATheftHurriesAnEvictionAndARemovalWaitsADayForTheNext(t *testing.T) {
+	t.Parallel()
+	w, x := removedOne(t)
+	w.must(x.Run(ctx))
+	name := w.allRotations()[0].Name
+	w.must(w.raw(&clusterv1.StopEviction{Name: name}))
+	w.must(x.Run(ctx))
+	w.wantRotations("on the same day", 1)
+
+	w.log.Clock.Advance(25 * time.Hour)
+	w.gossip()
+	w.must(x.Run(ctx))
+	w.tick()
+	w.must(w.fleet.RecordTheft(ctx, removal.End{Node: cluster + "/nodes/n3", Incarnation: 1, Time: w.log.Clock.Now()}))
+	w.must(x.Run(ctx))
+
+	waves, err := rollout.New(w.log.Store, w.log, w.log.Clock).List(ctx, cluster, 1)
+	w.must(err)
+	if got := waves[0].BakeSeconds; got != 0 {
+		t.Errorf("the pause between waves: got %v s, want none", got)
+	}
+}
+
+func TestAnEvictionWaitsForAHostThatHasJoinedAgain(t *testing.T) {
+	t.Parallel()
+	w, name := evicting(t, 0)
+	m := w.nodes[2]
+	w.must(w.fleet.Revoke(ctx, m.name, "rebuilt", ann))
+	m.rejoin()
+	w.down[m.name] = true
+	w.gossip()
+
+	for _, x := range w.get(name).Members {
+		if x.Aside != "" {
+			t.Errorf("%s: got it set aside, want it awaited", x.Name)
+		}
+	}
 }

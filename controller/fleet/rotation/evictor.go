@@ -246,7 +246,7 @@ func (r *Rotations) planEviction(ctx context.Context, q state.Querier, e evictio
 // recentFailure says why the last start has failed, or returns "" if it is time to try again.
 func (x *Evictor) recentFailure(e eviction) string {
 	stored, _ := x.failures.Load(e.cluster)
-	if f, found := stored.(startFailure); found && e.now.Sub(f.time) < evictAgainAfter {
+	if f, _ := stored.(startFailure); e.now.Sub(f.time) < evictAgainAfter {
 		return f.err.Error()
 	}
 	return ""
