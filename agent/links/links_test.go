@@ -135,6 +135,13 @@ func serve(t *testing.T, k *table, stopped error) *links.Cutter {
 	return c
 }
 
+func TestTheHelperBoundsTheClientsOfOneRequest(t *testing.T) {
+	clients := slices.Repeat([]netip.AddrPort{netip.MustParseAddrPort("10.0.0.2:50000")}, links.MaxCut+1)
+	if _, err := serve(t, &table{}, nil).CloseClients(t.Context(), "/c.yaml", clients); !fault.HasReason(err, "helper-refused") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
 func TestTheHelperRefusesWhatIsNotAnInternodeConnectionOfOnePeer(t *testing.T) {
 	client := links.Link{Local: netip.MustParseAddrPort("10.0.0.1:9042"), Remote: netip.MustParseAddrPort("10.0.0.2:50000"), Cookie: 7}
 	two := netip.MustParseAddr("10.0.0.2")

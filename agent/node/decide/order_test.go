@@ -53,3 +53,13 @@ func TestTheCQLPortIsTakenOverFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnOrderReplacesAPostdatedLeafOfAnotherCA(t *testing.T) {
+	for _, isOwn := range []bool{true, false} {
+		v := View{Now: time.Unix(1, 0), Target: &agentv1.StoreTarget{Signing: &agentv1.Signing{OwnLeaf: isOwn}}}
+		v.Store.NotBefore = v.Now.Add(time.Hour)
+		if got := isPostdated(v); got != isOwn {
+			t.Errorf("CSM has signed it: %t; got %t", isOwn, got)
+		}
+	}
+}

@@ -151,6 +151,7 @@ func TestABadJoinCausesNoCommand(t *testing.T) {
 	}{
 		"an unknown method":           {func(r *agentv1.JoinRequest) { r.Method = "tpm" }, "join-method"},
 		"no clock":                    {func(r *agentv1.JoinRequest) { r.Agent = nil }, "no-clock"},
+		"an old agent":                {func(r *agentv1.JoinRequest) { r.Agent.Version = "v1.1.0" }, "agent-too-old"},
 		"a wrong clock":               {func(r *agentv1.JoinRequest) { r.Agent.Clock = &timestamppb.Timestamp{} }, "clock-skew"},
 		"an unknown token":            {func(r *agentv1.JoinRequest) { r.Evidence = []byte(stranger.token("n1")) }, "token-unknown"},
 		"a proof without a chain":     {possess(&agentv1.Possession{Signature: []byte{1}}), "no-evidence"},
@@ -298,4 +299,20 @@ func TestASuspendedAgentIsDismissedBeforeItsHelloIsRead(t *testing.T) {
 	if !first.GetControl().GetSuspended() {
 		t.Errorf("got %v, want the suspension", first)
 	}
+}
+
+func TestAnIdentityFromTheFutureWaitsOnlyForItsRenewalAndOnlyInAGap(t *testing.T) {
+	w := newWorld(t)
+	_, leaf := w.enrol()
+	outcome := func(leaf x509.Certificate, notBefore time.Duration, method string) error {
+		leaf.NotBefore = w.log.Clock.Now().Add(notBefore)
+		_, err := w.admitted(&leaf, method, nil)
+		return err
+	}
+	wantOutcome(t, outcome(*leaf, time.Hour, "RenewIdentity"), "")
+
+	w.log.Jump(t, -48*time.Hour)
+	wantOutcome(t, outcome(*leaf, time.Hour, "RenewIdentity"), "clock-set-back")
+	wantOutcome(t, outcome(*leaf, -time.Hour, "RenewIdentity"), "")
+	wantOutcome(t, outcome(*leaf, time.Hour, "ReportProof"), "")
 }

@@ -107,7 +107,7 @@ func (s *Service) review(ctx context.Context, o Order) error {
 	}
 
 	refusal := s.Permit(ctx, o)
-	if fault.HasReason(refusal, reasonVoid) || heldBack(refusal).Problem != o.Problem {
+	if heldBack(refusal).Problem != o.Problem {
 		return s.holdBack(ctx, o, refusal)
 	}
 	return nil
