@@ -298,8 +298,9 @@ openapi: ## write protocol/rest/openapi.yaml from the code (a test says when it 
 	$(TEST) ./controller/server -run OpenAPI -update
 	$(GO) run ./deploy/sdk/generate
 
-generate: proto openapi web ## write all generated code and reference pages (tests say when they are outdated)
+generate: proto openapi ## write all generated code and reference pages (tests say when they are outdated)
 	$(TEST) -count=1 ./test/checks/contract/reference -update
+	$(MAKE) web
 	cd deploy/grafana && $(GO) run .
 
 NODE_MODULES = controller/web/node_modules/.package-lock.json

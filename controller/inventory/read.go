@@ -28,6 +28,8 @@ type Query struct {
 	Now time.Time
 	// From and Before bound the time of expiry, unless they are zero.
 	From, Before time.Time
+	// Revoked adds the revoked certificates that are used nowhere, until they expire.
+	Revoked bool
 	// KeyAges fills Item.KeySince.
 	KeyAges bool
 	// Keep filters the items, and may change them. It is optional.
@@ -154,7 +156,7 @@ func (q Query) readChunk(ctx context.Context, store state.Viewer, apps applicati
 		return c, err
 	}
 	c.entries = slices.DeleteFunc(c.entries, func(e *entry) bool {
-		return len(e.Uses) == 0 && (e.Revoked || e.Template == probeTemplate || state.Time(e.key.NotAfter).Before(q.Now))
+		return len(e.Uses) == 0 && (e.Revoked && !q.Revoked || e.Template == probeTemplate || state.Time(e.key.NotAfter).Before(q.Now))
 	})
 	c.entries, err = complete(ctx, store, q.Bodies, apps, c.entries)
 	c.entries = slices.DeleteFunc(c.entries, func(e *entry) bool { return q.Keep != nil && !q.Keep(&e.Item) })

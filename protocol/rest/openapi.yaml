@@ -14725,8 +14725,18 @@ components:
           type:
             - array
             - "null"
+        field:
+          description: member of the request that is wrong or missing
+          examples:
+            - secret
+          type: string
         instance:
           description: path of the request
+          type: string
+        operation:
+          description: ID of the operation that carries the remedy out
+          examples:
+            - updateNotificationSettings
           type: string
         reason:
           description: stable word for machines, kebab-case
@@ -14735,6 +14745,11 @@ components:
           description: what to do next
           type: string
         requestId:
+          type: string
+        resource:
+          description: full name of what that operation acts on
+          examples:
+            - system
           type: string
         status:
           format: int64
@@ -20947,7 +20962,7 @@ components:
       additionalProperties: false
       properties:
         limit:
-          description: newest valid certificates to look at; default 100
+          description: newest valid certificates to look at; default all
           format: int64
           maximum: 1000
           minimum: 0
@@ -20973,7 +20988,7 @@ components:
       additionalProperties: false
       properties:
         limit:
-          description: newest valid certificates to look at; default 100
+          description: newest valid certificates to look at; default all
           format: int64
           maximum: 1000
           minimum: 0
@@ -20996,7 +21011,7 @@ components:
       additionalProperties: false
       properties:
         limit:
-          description: newest valid certificates to look at; default 100
+          description: newest valid certificates to look at; default all
           format: int64
           maximum: 1000
           minimum: 0
@@ -21032,11 +21047,15 @@ components:
           format: int64
           type: integer
         items:
+          description: the first 1,000 refusals, and the first 100 others or as many as the limit
           items:
             $ref: '#/components/schemas/Decision'
           type:
             - array
             - "null"
+        partial:
+          description: older certificates were not tried, because of the limit or for lack of time
+          type: boolean
         refused:
           format: int64
           type: integer

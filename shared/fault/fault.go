@@ -64,6 +64,16 @@ type Error struct {
 	RetryAfter time.Duration
 	cause      error
 	situation  string
+	form       Form
+}
+
+// Form is how a user with a form corrects a fault, in place of a remedy that names a flag or a command. It reaches REST clients,
+// but does not pass through the raft log or gRPC.
+type Form struct {
+	// Field is the member of the request that is wrong or missing.
+	Field string
+	// Operation is the ID of the operation that must come first, and Resource the full name of what it acts on.
+	Operation, Resource string
 }
 
 // New builds a fault; reason is a stable kebab-case word.
@@ -73,7 +83,7 @@ func New(code Code, reason, format string, args ...any) *Error {
 
 // NoReason returns the fault for a request that lacks a reason for the audit log.
 func NoReason() *Error {
-	return New(Invalid, "no-reason", "give a reason").Do("add --reason 'words for the audit log'")
+	return New(Invalid, "no-reason", "give a reason").Do("add --reason 'words for the audit log'").In("reason")
 }
 
 // Wrap builds a fault around cause and appends its text to the message. errors.Is and errors.As see the cause, but only
@@ -100,6 +110,21 @@ func (e *Error) InCase(word string) *Error {
 
 // Case returns the word of InCase, or "".
 func (e *Error) Case() string { return e.situation }
+
+// In sets Form.Field and returns the same fault.
+func (e *Error) In(field string) *Error {
+	e.form.Field = field
+	return e
+}
+
+// Via sets Form.Operation and Form.Resource, and returns the same fault.
+func (e *Error) Via(operation, resource string) *Error {
+	e.form.Operation, e.form.Resource = operation, resource
+	return e
+}
+
+// Form returns what In and Via have set.
+func (e *Error) Form() Form { return e.form }
 
 // After sets RetryAfter and returns the same fault.
 func (e *Error) After(d time.Duration) *Error {

@@ -233,6 +233,27 @@ func TestALinkWorksOnceAndExpires(t *testing.T) {
 	f.refused("bad-link")(f.RedeemLink(f.ctx, token, browser))
 }
 
+func TestOnlyAnInvitationOutlastsTheTimeForARecentLogin(t *testing.T) {
+	f := newFixture(t)
+	setLate := func(user login.NewUser) error {
+		f.ok(f.CreateUser(f.ctx, user, admin))
+		token, _, err := f.CreateLink(f.ctx, user.Username, time.Hour, admin)
+		f.ok(err)
+		res, err := f.RedeemLink(f.ctx, token, browser)
+		f.ok(err)
+
+		for range 2 {
+			f.pass(9 * time.Minute)
+			res = f.refresh(res)
+		}
+		return f.ChangePassword(f.ctx, f.sessionOf(res), "", "another long phrase", browser)
+	}
+
+	f.ok(setLate(login.NewUser{Username: "ines", Temporary: true}))
+	f.refused("recent-login-required")(setLate(login.NewUser{Username: "ci"}))
+	f.refused("recent-login-required")(setLate(login.NewUser{Username: "reset", Temporary: true, Password: "a long first phrase"}))
+}
+
 func TestAnUnusedUserIsDisabledUnlessAnAPIKeyIsInUse(t *testing.T) {
 	f := newFixture(t)
 	f.ok(f.CreateUser(f.ctx, login.NewUser{Username: "ci"}, admin))

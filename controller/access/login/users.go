@@ -127,9 +127,12 @@ func (s *Service) ChangePassword(ctx context.Context, sessionID, current, next s
 	if err := u.checkLocal("passwords"); err != nil {
 		return err
 	}
-	if session.Method == string(rest.ByLink) && (current == "" || !u.HasPassword()) {
+
+	switch isByLink := session.Method == string(rest.ByLink); {
+	case isByLink && u.Temporary && !u.HasPassword(): // the session of an invitation can do nothing else, and its link is used up
+	case isByLink && (current == "" || !u.HasPassword()):
 		err = session.checkRecent(s.env.Clock.Now())
-	} else {
+	default:
 		_, err = s.attempt(ctx, u.ID, client, func(u User) (Result, error) { return Result{}, s.checkPassword(ctx, u, current) })
 	}
 	if fault.HasReason(err, wrongPassword) { // the session is still valid, so this is no Unauthenticated fault

@@ -124,6 +124,7 @@ func (s *api) nodeCertificates(base string, tags []string) {
 			if err != nil {
 				return nil, err
 			}
+			warnOfDelay(ctx, n)
 			n, err = s.Fleet.GetNode(ctx, in.name())
 			return &rest.Body[Renewal]{Body: Renewal{Node: nodeOf(n), Generation: g}}, err
 		})
@@ -272,4 +273,14 @@ func (s *api) addRolloutAndRotation(ctx context.Context, n *Node) (err error) {
 		n.Why += "; " + strings.TrimSpace(r.Node+" "+r.Message)
 	}
 	return nil
+}
+
+// warnOfDelay says why a requested renewal does not begin now.
+func warnOfDelay(ctx context.Context, n fleet.Node) {
+	switch {
+	case n.Frozen != nil:
+		rest.AddWarning(ctx, "the renewal waits until the freeze of "+resource.Short(n.Frozen.Scope)+" is lifted")
+	case !n.Agent.Connected && !n.Agent.Pushed:
+		rest.AddWarning(ctx, "the renewal waits until the node's agent connects")
+	}
 }

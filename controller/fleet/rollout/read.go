@@ -153,7 +153,7 @@ func describeNext(f Facts, act Action) string {
 	case Look:
 		return "the agents look at the ring"
 	case Open:
-		return "begins: " + shortNameList(act.Nodes)
+		return "it begins with " + shortNameList(act.Nodes)
 	case Halt:
 		return "it halts: " + act.Why
 	case Finish:
@@ -170,7 +170,7 @@ func describeNext(f Facts, act Action) string {
 	if len(pending) == 0 {
 		return "it ends"
 	}
-	return "then: " + shortNameList(pending[:min(len(pending), f.Spec.Width)])
+	return "it goes on with " + shortNameList(pending[:min(len(pending), f.Spec.Width)])
 }
 
 func shortNameList(names []string) string {

@@ -57,9 +57,16 @@ func matcher(tenant string, t rest.Term) func(*inventory.Item) bool {
 
 func mentions(i *inventory.Item, word string) bool {
 	has := func(text string) bool { return strings.Contains(strings.ToLower(text), word) }
-	return strings.HasPrefix(i.SHA256, strings.ReplaceAll(word, ":", "")) || has(i.Certificate.Subject.String()) ||
+	digits := strings.ReplaceAll(word, ":", "")
+	return strings.HasPrefix(i.SHA256, digits) || hasSerial(i, digits) || has(i.Certificate.Subject.String()) ||
 		has(certificate.OfCertificate(i.Certificate).String()) ||
 		slices.ContainsFunc(i.Uses, func(u inventory.Use) bool { return has(u.Location) || has(u.Entry) })
+}
+
+// hasSerial takes a whole serial in hex. Its first digits would match all certificates of that moment.
+func hasSerial(i *inventory.Item, digits string) bool {
+	serial := i.Certificate.SerialNumber
+	return serial != nil && serial.Text(16) == strings.TrimLeft(strings.TrimPrefix(digits, "0x"), "0")
 }
 
 // narrow removes from an item what the caller may not see, and reports whether anything is left. A role on a cluster

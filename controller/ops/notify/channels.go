@@ -108,7 +108,7 @@ func (n *Notifier) Create(ctx context.Context, name string, spec *clusterv1.Chan
 	if c.tenant() != "" && len(settings.AllowedDestinations) == 0 {
 		return fault.New(fault.Refused, "no-allowed-destinations", "tenants' channels may not reach any destination yet").
 			Do("the system's administrator runs `csm notify settings --allow HOST`, or creates the channel as system/%s",
-				resource.Last(name))
+				resource.Last(name)).Via("updateNotificationSettings", "system")
 	}
 	set := &clusterv1.SetChannel{Name: name, Spec: spec}
 	if set.NextEvent, err = n.NextEvent(ctx); err != nil {

@@ -26,9 +26,9 @@ func mergeSecrets(old, spec *clusterv1.ChannelSpec, kept, given sender.Secrets) 
 	needed := fault.New(fault.Invalid, "secret-needed", "a new URL does not get the stored secret")
 	switch {
 	case moved && kept.Secret != "" && given.Secret == "":
-		return given, needed.Do("give the secret again with --secret-file")
+		return given, needed.Do("give the secret again with --secret-file").In("secret")
 	case moved && kept.Token != "" && given.Token == "":
-		return given, needed.Do("give the token again with --bearer-file")
+		return given, needed.Do("give the token again with --bearer-file").In("token")
 	}
 	return sender.Secrets{Secret: cmp.Or(given.Secret, kept.Secret), Token: cmp.Or(given.Token, kept.Token),
 		ClientKey: cmp.Or(given.ClientKey, kept.ClientKey)}, nil

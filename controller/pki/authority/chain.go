@@ -34,7 +34,7 @@ func CheckInstalled(chain []*x509.Certificate, now time.Time) error {
 	const wholeChain = "add what is missing, up to the root: `csm ca install` takes --chain once for each file, PEM or DER"
 	if len(chain) == 1 {
 		return errBadChain("bad-chain", "%s is alone: the certificate of %s, which signed it, is missing",
-			certificate.Subject(chain[0]), chain[0].Issuer).Do(wholeChain)
+			certificate.Subject(chain[0]), chain[0].Issuer).Do(wholeChain).In("chain")
 	}
 	if len(chain) == 0 || len(chain) > certificate.MaxChain {
 		return errBadChain("bad-chain", "a chain of %d certificates is not taken", len(chain)).
@@ -43,7 +43,7 @@ func CheckInstalled(chain []*x509.Certificate, now time.Time) error {
 	issuing, root := chain[0], chain[len(chain)-1]
 	if !certificate.SelfSigned(root) {
 		return errBadChain("no-root", "%s is signed by %s, whose certificate is missing", certificate.Subject(root), root.Issuer).
-			Do(wholeChain)
+			Do(wholeChain).In("chain")
 	}
 	for i, c := range chain {
 		if err := checkCA(c, c == root, now); err != nil {

@@ -25,8 +25,8 @@ type Draft struct {
 }
 
 const (
-	// MaxReplayed is the maximum number of recorded certificates in one test.
-	MaxReplayed = 1000
+	// replayPage is the number of certificates that a test reads at once.
+	replayPage = 1000
 	// replayFor limits the duration of a test.
 	replayFor = 10 * time.Second
 )
@@ -83,7 +83,7 @@ func (s *Issuance) checkNodesCanRenew(ctx context.Context, draft *rules.Book) er
 	if err != nil {
 		return err
 	}
-	all, err := s.ReplayAll(ctx, draft, ledger.Filter{OfNodes: true}, MaxReplayed)
+	all, _, err := s.ReplayAll(ctx, draft, ledger.Filter{OfNodes: true}, 0)
 	if err != nil {
 		return err
 	}
@@ -107,17 +107,31 @@ func (s *Issuance) checkNodesCanRenew(ctx context.Context, draft *rules.Book) er
 		Do("except nodes (when: node.name == \"\"), or repeat it with --force")
 }
 
-// ReplayAll calls Replay for the newest valid certificates of the book's tenant. It skips probe certificates, and those
-// whose node the rules cannot look up because it was forgotten.
-func (s *Issuance) ReplayAll(ctx context.Context, b *rules.Book, f ledger.Filter, limit int) ([]Replayed, error) {
+// ReplayAll calls Replay for the valid certificates of the book's tenant, the newest first. It skips probe certificates, and those
+// whose node the rules cannot look up because it was forgotten. It stops at limit, unless that is 0, or when half of its time is
+// over. isPartial is then true.
+func (s *Issuance) ReplayAll(ctx context.Context, b *rules.Book, f ledger.Filter, limit int) (all []Replayed, isPartial bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, replayFor)
 	defer cancel()
-	f.Tenant, f.Leaves, f.State, f.ExpiresAfter = b.Tenant, true, ledger.Active, s.clock.Now().Add(probeTemplate.Max)
-	list, _, err := s.options.Facts.Ledger.List(ctx, f, ledger.Page{Size: min(limit, MaxReplayed)})
-	if err != nil {
-		return nil, err
+	began := s.clock.Now()
+	f.Tenant, f.Leaves, f.State, f.ExpiresAfter = b.Tenant, true, ledger.Active, began.Add(probeTemplate.Max)
+
+	for page := (ledger.Page{Size: cmp.Or(limit, replayPage)}); ; {
+		list, next, err := s.options.Facts.Ledger.List(ctx, f, page)
+		if err != nil {
+			return nil, false, err
+		}
+		if all, err = s.appendReplayed(ctx, all, b, list); err != nil {
+			return nil, false, err
+		}
+
+		if page.Token = next; next == "" || limit > 0 || s.clock.Since(began) > replayFor/2 {
+			return all, next != "", nil
+		}
 	}
-	out := make([]Replayed, 0, len(list))
+}
+
+func (s *Issuance) appendReplayed(ctx context.Context, out []Replayed, b *rules.Book, list []ledger.Certificate) ([]Replayed, error) {
 	for i := range list {
 		r, err := s.Replay(ctx, b, &list[i])
 		if list[i].Node != "" && fault.Is(err, fault.NotFound) {

@@ -249,7 +249,7 @@ func TestARuleThatStopsTheRenewalsOfNodesIsNotSet(t *testing.T) {
 
 	b, err := books.For(context.Background(), "default")
 	must(t, err)
-	list, err := w.door.ReplayAll(context.Background(), b, ledger.Filter{}, 10)
+	list, _, err := w.door.ReplayAll(context.Background(), b, ledger.Filter{}, 10)
 	if must(t, err); len(list) != 1 || !list[0].Refused || list[0].Verdict.Rule != "corporate-names" || list[0].Verdict.Policy != "names" {
 		t.Errorf("%+v", list)
 	}

@@ -74,6 +74,10 @@ func setRules(a *state.Apply, c *clusterv1.SetRules) (*clusterv1.RulesSet, error
 	if err != nil {
 		return nil, err
 	}
+	if newest > 0 && c.After == 0 {
+		return nil, fault.New(fault.Stale, "changed-meanwhile", "the %s %s exists already", c.Kind, c.Name).
+			Do("choose another name, or edit that one")
+	}
 	if newest != c.After {
 		return nil, fault.New(fault.Stale, "changed-meanwhile", "%s %s has version %d now, not %d", c.Kind, c.Name, newest, c.After).
 			Do("look at the change with `csm %s diff %s`, and set it again", c.Kind, c.Name)

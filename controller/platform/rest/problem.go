@@ -29,6 +29,9 @@ type Problem struct {
 	Reason    string              `json:"reason" doc:"stable word for machines, kebab-case"`
 	Case      string              `json:"case,omitempty" example:"keyspace-closed" doc:"tells apart the situations of one reason; a release may add some"`
 	Remedy    string              `json:"remedy,omitempty" doc:"what to do next"`
+	Field     string              `json:"field,omitempty" example:"secret" doc:"member of the request that is wrong or missing"`
+	Operation string              `json:"operation,omitempty" example:"updateNotificationSettings" doc:"ID of the operation that carries the remedy out"`
+	Resource  string              `json:"resource,omitempty" example:"system" doc:"full name of what that operation acts on"`
 	RequestID string              `json:"requestId,omitempty"`
 	TraceID   string              `json:"traceId,omitempty" doc:"ID of the request's trace, if it was recorded"`
 	Errors    []*huma.ErrorDetail `json:"errors,omitempty" doc:"the first ten wrong parameters or fields; detail counts the others"`
@@ -58,7 +61,7 @@ func (p *Problem) GetHeaders() http.Header {
 func problemOf(ctx context.Context, err error) *Problem {
 	f := fault.From(err)
 	p := &Problem{Type: "urn:csm:problem:" + f.Reason, Status: f.Code.HTTPStatus(), Detail: f.Message, Code: f.Code.String(),
-		Reason: f.Reason, Case: f.Case(), Remedy: f.Remedy}
+		Reason: f.Reason, Case: f.Case(), Remedy: f.Remedy, Field: f.Form().Field, Operation: f.Form().Operation, Resource: f.Form().Resource}
 	if f.Code == fault.Internal && f.Reason == "internal" {
 		p.Detail = "the controller failed to answer"
 		p.Remedy = "look for the request id in the controller's log"

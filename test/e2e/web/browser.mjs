@@ -173,7 +173,7 @@ export async function saved(page, step) {
 /** Runs axe, and with CSM_SCREENSHOTS also saves a picture for a review of the design. */
 export async function look(page, name) {
   const folder = process.env.CSM_SCREENSHOTS
-  if (folder) await page.screenshot({ path: `${folder}/${name}.png` })
+  if (folder) await page.screenshot({ path: `${folder}/${name}.png`, animations: 'disabled' })
   await checkAccessible(page)
 }
 

@@ -91,7 +91,7 @@ forms(
     await submit(page, 'Install the answer', { Name: 'corp', Certificates: Buffer.concat([answer, read('corp.pem')]) })
   },
 )
-forms('authorities', ['Use your own CA', { Name: 'desk', Root: read('old.pem') }])
+forms('authorities', ['Let your CA sign for clients', { Name: 'desk', Root: read('old.pem') }])
 forms('authorities/desk', ['Change the signer'], ['Use for a cluster', { Cluster: 'staging', Step: 'announce', Reason }])
 forms('authorities/next', ['Download the root'], ['Renew'], ['Add an issuing CA', { Region: 'us-east' }])
 forms(

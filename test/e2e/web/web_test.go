@@ -54,6 +54,11 @@ func TestRolesPasswordsAndDoubleClicks(t *testing.T) {
 	runScript(t, startControllers(t, "lab", "eu-west"), "people.mjs")
 }
 
+func TestRefusalsAndResultsOnScreens(t *testing.T) {
+	onlyInFull(t)
+	runScript(t, startControllers(t, "lab", "eu-west"), "results.mjs")
+}
+
 func TestJourneysOnANewSystem(t *testing.T) {
 	onlyInFull(t)
 	runScript(t, startControllers(t, "none", "eu-west"), "journeys.mjs")

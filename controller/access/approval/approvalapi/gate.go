@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -76,8 +79,8 @@ func (s *api) gate(ctx context.Context, c *rest.Call, next func() error) error {
 	return s.ask(ctx, c, request, p)
 }
 
-// isCurrent reports whether an approval was given for this plan. The hash of a node's plan also changes with the reports of
-// its agent, so there the effects decide. That does not hold for a join, whose effects leave out the key.
+// isCurrent reports whether an approval was given for this plan. The hash of a node's plan also changes with its state
+// and freezes, so there the effects decide. That does not hold for a join, whose effects leave out the key.
 func isCurrent(a approval.Approval, p *plan.Plan) bool {
 	return a.Plan.Hash == p.Hash || p.Action == plan.AddNode && p.Verb != "approve" && slices.Equal(a.Plan.Effects, p.Effects)
 }
@@ -175,6 +178,7 @@ func (s *api) run(ctx context.Context, c *rest.Call, a approval.Approval, next f
 		return err
 	}
 	c.RunApproved(a.Name)
+	rest.RequestOf(ctx).Reason = reasonOf(a)
 	if err := next(); err != nil {
 		return err
 	}
@@ -183,4 +187,10 @@ func (s *api) run(ctx context.Context, c *rest.Call, a approval.Approval, next f
 		s.Logger.Warn("failed to mark an approval as used; it expires within an hour", "approval", a.Name, "error", err)
 	}
 	return nil
+}
+
+// reasonOf returns the reason for the audit entries of an approved request: the one that its approvers have read.
+func reasonOf(a approval.Approval) string {
+	source := fmt.Sprintf("(approval %s by %s)", resource.Last(a.Name), resource.ActorName(a.Decider))
+	return strings.TrimSpace(clip.Bytes(a.Reason, state.MaxReason-len(source)-1) + " " + source)
 }

@@ -76,10 +76,10 @@ func (s *api) createSilence(ctx context.Context, name string, b NewSilence) erro
 	case err != nil:
 		return err
 	case strings.TrimSpace(b.Reason) == "":
-		return fault.New(fault.Invalid, "no-reason", "a silence needs a reason").Do("add --reason")
+		return fault.New(fault.Invalid, "no-reason", "a silence needs a reason").Do("add --reason").In("reason")
 	case b.Resource == "" && b.AlertType == "":
 		return fault.New(fault.Invalid, "no-scope", "a silence needs a scope").
-			Do("add -c CLUSTER, --alert TYPE or --resource NAME; --resource %s silences all its alerts", parent)
+			Do("add -c CLUSTER, --alert TYPE or --resource NAME; --resource %s silences all its alerts", parent).In("resource")
 	case !strings.HasPrefix(about+"/", parent+"/") && (parent != "system" || events.TenantOf(about) == ""):
 		return fault.New(fault.Invalid, "bad-resource", "%.200q is not the full name of a resource in %s", about, parent).
 			Do("write it like tenants/%s/clusters/prod-eu", cmp.Or(events.TenantOf(name), resource.DefaultTenant))

@@ -118,13 +118,13 @@ func (d Destination) check(s Secrets) (*url.URL, error) {
 		return nil, invalid("unknown channel type %.40q", d.Type).
 			Do("use email, webhook, slack, teams, pagerduty, heartbeat, syslog, cef, ocsf or splunk")
 	case d.Type.HasSecretURL() && d.URL != "":
-		return nil, invalid("the URL of a %s channel is a secret", d.Type).Do("give it with --secret-file, and leave out --url")
+		return nil, invalid("the URL of a %s channel is a secret", d.Type).Do("give it with --secret-file, and leave out --url").In("url")
 	case s.Token != "" && d.Type != Webhook && d.Type != Heartbeat:
-		return nil, invalid("--bearer-file is only for channels of type webhook and heartbeat").Do("use --secret-file")
+		return nil, invalid("--bearer-file is only for channels of type webhook and heartbeat").Do("use --secret-file").In("token")
 	case d.Type == Webhook && s.Secret+s.Token == "":
-		return nil, invalid("a channel of type webhook needs a signing secret or a token").Do("give --secret-file or --bearer-file")
+		return nil, invalid("a channel of type webhook needs a signing secret or a token").Do("give --secret-file or --bearer-file").In("secret")
 	case info.secret != "" && s.Secret == "":
-		return nil, invalid("a channel of type %s needs %s", d.Type, info.secret).Do("give it with --secret-file")
+		return nil, invalid("a channel of type %s needs %s", d.Type, info.secret).Do("give it with --secret-file").In("secret")
 	case max(len(s.Secret), len(s.Token)) > 4<<10 || len(s.ClientKey) > 16<<10: // not in the API's schema, whose errors quote the value
 		return nil, invalid("the secret is longer than 4 KiB, or the client key is longer than 16 KiB").Do("check the files")
 	case strings.ContainsFunc(s.Secret+s.Token, unicode.IsControl):
@@ -135,7 +135,7 @@ func (d Destination) check(s Secrets) (*url.URL, error) {
 		return nil, invalid("from, to, username, helo and OAuth are only for channels of type email").Do("leave them out")
 	case d.Type == Webhook && s.Secret != "" && len(signingKey(s.Secret)) < minSigningSecret:
 		return nil, invalid("the signing secret is shorter than %d bytes, or is not base64 after whsec_", minSigningSecret).
-			Do("create one: echo whsec_$(openssl rand -base64 32)")
+			Do("create one: echo whsec_$(openssl rand -base64 32)").In("secret")
 	}
 	u, err := d.parseURL(s)
 	if err == nil && d.Type == Email {
@@ -155,15 +155,15 @@ func (d Destination) parseURL(s Secrets) (*url.URL, error) {
 	}
 	u, err := url.Parse(raw)
 	if err != nil || u.Hostname() == "" || info.ports[u.Scheme] == "" {
-		return nil, invalid("a channel of type %s needs a URL like %s", d.Type, info.example).Do("correct the URL")
+		return nil, invalid("a channel of type %s needs a URL like %s", d.Type, info.example).Do("correct the URL").In("url")
 	}
 	isHTTP := strings.HasPrefix(u.Scheme, "http")
 	port, err := strconv.ParseUint(cmp.Or(u.Port(), info.ports[u.Scheme]), 10, 16)
 	switch {
 	case err != nil || port == 0:
-		return nil, invalid("the port of the URL must be between 1 and 65535").Do("correct the URL")
+		return nil, invalid("the port of the URL must be between 1 and 65535").Do("correct the URL").In("url")
 	case u.User != nil:
-		return nil, invalid("the URL contains a user name or password").Do("give credentials with --secret-file")
+		return nil, invalid("the URL contains a user name or password").Do("give credentials with --secret-file").In("url")
 	case u.Fragment != "", !isHTTP && (strings.Trim(u.Path, "/") != "" || u.RawQuery != ""):
 		return nil, invalid("the URL has a path, query or fragment that cannot be sent").Do("write it like %s",
 			info.example)
@@ -193,18 +193,18 @@ var heloPattern = regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9.-]*)?$`)
 func (d Destination) checkMail(u *url.URL, s Secrets) error {
 	switch {
 	case d.From == "" || len(d.To) == 0:
-		return invalid("a channel of type email needs a sender and a recipient").Do("add --from and --to")
+		return invalid("a channel of type email needs a sender and a recipient").Do("add --from and --to").In("to")
 	case d.OAuth != OAuth{} && (d.OAuth.URL == "" || d.OAuth.ClientID == "" || d.Username == "" || s.Secret == ""):
 		return invalid("OAuth needs a token URL, a client ID, the client's secret and the mailbox").
-			Do("give --oauth-url, --oauth-client-id, --secret-file and --user")
+			Do("give --oauth-url, --oauth-client-id, --secret-file and --user").In("oauthUrl")
 	case !heloPattern.MatchString(d.Helo):
-		return invalid("%.80q is not a host name", d.Helo).Do("write --helo csm.example.net")
+		return invalid("%.80q is not a host name", d.Helo).Do("write --helo csm.example.net").In("helo")
 	case (d.Username == "") != (s.Secret == ""):
-		return invalid("an SMTP login needs both a user name and a password").Do("give --user and --secret-file")
+		return invalid("an SMTP login needs both a user name and a password").Do("give --user and --secret-file").In("username")
 	case d.Username != "" && u.Scheme == plainSMTP:
 		return invalid("%s would send the password without encryption", plainSMTP).Do("use smtp:// or smtps://")
 	case strings.ContainsFunc(d.Username, unicode.IsControl):
-		return invalid("the user name contains a control character").Do("correct --user")
+		return invalid("the user name contains a control character").Do("correct --user").In("username")
 	}
 	for _, address := range slices.Concat([]string{d.From}, d.To) {
 		if _, err := mail.ParseAddress(address); err != nil || strings.ContainsFunc(address, unicode.IsControl) {

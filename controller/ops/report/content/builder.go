@@ -110,7 +110,7 @@ var errLimitReached = errors.New("the limit is reached")
 
 func (q *Query) each(ctx context.Context, r Reader, visit func(row []any) error) error {
 	visited := 0
-	err := q.source.each(r, ctx, func(row []any) error {
+	err := q.source.each(r, ctx, q.definition.Filter, func(row []any) error {
 		if !q.matches(row) {
 			return nil
 		}

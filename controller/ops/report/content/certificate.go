@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/sections"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -127,9 +128,10 @@ func (r Reader) EachCertificate(ctx context.Context, filter string, visit func(C
 	if err != nil {
 		return err
 	}
-	ctx = ledger.OptionalBodies(ctx)
-	return inventory.Each(ctx, r.Store, inventory.Query{Tenant: r.Tenant, Bodies: r.Bodies, Now: r.Now}, func(item inventory.Item) error {
-		if item.Idle() {
+
+	q := inventory.Query{Tenant: r.Tenant, Bodies: r.Bodies, Now: r.Now, Revoked: asksForRevoked(filter)}
+	return inventory.Each(ledger.OptionalBodies(ctx), r.Store, q, func(item inventory.Item) error {
+		if item.Idle() && !item.Revoked {
 			return nil
 		}
 		if c := Describe(item, r.Now); filter == "" || matches(c.row(r.Now)) {
@@ -137,6 +139,12 @@ func (r Reader) EachCertificate(ctx context.Context, filter string, visit func(C
 		}
 		return nil
 	})
+}
+
+// asksForRevoked reports whether a filter has the term state=revoked. Otherwise a revoked certificate counts only while it is used.
+func asksForRevoked(filter string) bool {
+	terms, _ := rest.ParseFilter(filter) // compileFilter reports the error
+	return slices.ContainsFunc(terms, func(t rest.Term) bool { return t.Field+t.Op == "state=" && strings.EqualFold(t.Value, revoked) })
 }
 
 // CheckCertificateFilter returns the error that EachCertificate would give for a filter.

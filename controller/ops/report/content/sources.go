@@ -24,8 +24,8 @@ type ReportSource struct {
 
 	// period is the layout by which times are grouped.
 	period string
-	// each yields rows with a cell for each field.
-	each func(r Reader, ctx context.Context, visit func(row []any) error) error
+	// each yields rows with a cell for each field. It may leave out those that the filter does not match.
+	each func(r Reader, ctx context.Context, filter string, visit func(row []any) error) error
 }
 
 // Sources lists all sources.
@@ -42,8 +42,8 @@ var Sources = []ReportSource{
 		[]string{"month", "service", "availability", "renewals", "failedRenewals"}, "", Reader.levelRows},
 }
 
-func (r Reader) certificateRows(ctx context.Context, visit func([]any) error) error {
-	return r.EachCertificate(ctx, "", func(c Certificate) error { return visit(c.row(r.Now)) })
+func (r Reader) certificateRows(ctx context.Context, filter string, visit func([]any) error) error {
+	return r.EachCertificate(ctx, filter, func(c Certificate) error { return visit(c.row(r.Now)) })
 }
 
 func visitAll[T any](all []T, row func(T) []any, visit func([]any) error) error {
@@ -73,7 +73,7 @@ func findingRow(f compliance.RiskFinding) []any {
 	return []any{f.Level, f.Risk, f.Title, f.Label, f.Owner, f.State, f.Rule, f.Evidence, f.CreateTime.UTC(), f.Resource, f.Problem}
 }
 
-func (r Reader) findingRows(ctx context.Context, visit func([]any) error) error {
+func (r Reader) findingRows(ctx context.Context, _ string, visit func([]any) error) error {
 	all, err := r.findings(ctx)
 	if err != nil {
 		return err
@@ -104,7 +104,7 @@ var controlFields = []ReportField{
 	field("rules", "Rules", document.Text),
 }
 
-func (r Reader) controlRows(ctx context.Context, visit func([]any) error) error {
+func (r Reader) controlRows(ctx context.Context, _ string, visit func([]any) error) error {
 	a, err := r.Assessment(ctx, "")
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func dailyRow(f trend.DailyFigures) []any {
 		f.Accepted, controls.Met, controls.NotMet, controls.Unknown}
 }
 
-func (r Reader) dailyRows(ctx context.Context, visit func([]any) error) error {
+func (r Reader) dailyRows(ctx context.Context, _ string, visit func([]any) error) error {
 	all, err := trend.Read(ctx, r.Store, r.Tenant, "")
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ func (r Reader) dailyRows(ctx context.Context, visit func([]any) error) error {
 	return visitAll(all, dailyRow, visit)
 }
 
-func (r Reader) levelRows(ctx context.Context, visit func([]any) error) error {
+func (r Reader) levelRows(ctx context.Context, _ string, visit func([]any) error) error {
 	months, err := servicelevel.Levels{Store: r.Store}.Months(ctx)
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package issuanceapi
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -57,10 +59,11 @@ func (s *api) describeRevoke(ctx context.Context, c *rest.Call, p *plan.Plan) er
 	p.Version, p.Grave = cert.ETag, false
 	p.Add("%s", cert.Body.Subject)
 	p.Add("this cannot be undone")
-	p.Add("it enters the revocation list, which Cassandra does not check by default")
 	var cas []string
 	if slices.Contains(ledger.CATemplates, cert.Body.Template) {
 		cas = []string{c.Name}
+	} else {
+		p.Add("it enters the revocation list, which Cassandra does not check by default")
 	}
 	return s.describeRevokedCAs(ctx, cas, rest.BodyOf[RevokeBody](c).Reason, p)
 }
@@ -72,7 +75,10 @@ func (s *api) describeRevokedCAs(ctx context.Context, cas []string, reason strin
 		p.Add("why: %s", why)
 	}
 	for _, name := range cas {
-		p.Add("%.16s is the certificate of a CA: clients that check revocation refuse every certificate below it", resource.Last(name))
+		if err := s.describeListing(ctx, name, p); err != nil {
+			return err
+		}
+
 		stopped, err := state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) ([]authority.Issuer, error) {
 			return authority.StoppedBy(ctx, q, name, why)
 		})
@@ -93,6 +99,32 @@ func (s *api) describeRevokedCAs(ctx context.Context, cas []string, reason strin
 		}
 	}
 	return err
+}
+
+// describeListing says whether clients learn that a CA's certificate is revoked. Only the CA that signed it can list it.
+func (s *api) describeListing(ctx context.Context, name string, p *plan.Plan) error {
+	cert, err := s.Ledger.Get(withoutBodies(ctx), name)
+	if err != nil {
+		return err
+	}
+	issuers, err := state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) ([]authority.Issuer, error) {
+		return authority.ReadIssuers(ctx, q, `name = ?`, cert.Issuer)
+	})
+	if err != nil {
+		return fmt.Errorf("read the issuer of %s: %w", name, err)
+	}
+
+	id := resource.Last(name)
+	switch isOurs := len(issuers) > 0 && !issuers[0].External(); {
+	case len(issuers) > 0 && fmt.Sprintf("%x", certificate.Fingerprint(issuers[0].Certificate.Raw)) == id:
+		p.Add("%.16s is a root, which no list can revoke: clients accept the certificates below it as long as they trust it", id)
+	case !isOurs:
+		p.Add("%.16s is the certificate of a CA that was signed outside CSM: clients accept it until the signer revokes it too", id)
+	default:
+		p.Add("%.16s is the certificate of a CA: clients that check revocation refuse every certificate below it", id)
+	}
+	p.Add("the certificates below it stay active until they expire or you revoke them")
+	return nil
 }
 
 func (s *api) describeRevokeMany(ctx context.Context, c *rest.Call, p *plan.Plan) error {

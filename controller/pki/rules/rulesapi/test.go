@@ -16,7 +16,7 @@ import (
 // TestBody chooses what is tested.
 type TestBody struct {
 	Text  string `json:"text" maxLength:"32768" doc:"YAML, as in docs/guides/templates.md"`
-	Limit int    `json:"limit,omitempty" minimum:"0" maximum:"1000" doc:"newest valid certificates to look at; default 100"`
+	Limit int    `json:"limit,omitempty" minimum:"0" maximum:"1000" doc:"newest valid certificates to look at; default all"`
 }
 
 // Decision is the verdict of the tested rules on the request behind a recorded certificate.
@@ -36,22 +36,34 @@ type Decision struct {
 type Tested struct {
 	Allowed int        `json:"allowed"`
 	Refused int        `json:"refused"`
-	Items   []Decision `json:"items"`
+	Partial bool       `json:"partial,omitempty" doc:"older certificates were not tried, because of the limit or for lack of time"`
+	Items   []Decision `json:"items" doc:"the first 1,000 refusals, and the first 100 others or as many as the limit"`
+}
+
+// The bounds of Tested.Items.
+const (
+	listedRefusals = 1000
+	listedOthers   = 100
+)
+
+func testedOf(all []issuance.Replayed, isPartial bool, limit int) Tested {
+	t := Tested{Partial: isPartial, Items: []Decision{}}
+	for _, r := range all {
+		count, listed := &t.Allowed, cmp.Or(limit, listedOthers)
+		if r.Refused {
+			count, listed = &t.Refused, listedRefusals
+		}
+		if *count++; *count <= listed {
+			t.Items = append(t.Items, decisionOf(r))
+		}
+	}
+	return t
 }
 
 func (s *api) registerTests(k rules.Kind, title, noun string) {
 	test := func(ctx context.Context, b *rules.Book, limit int) (*rest.Body[Tested], error) {
-		all, err := s.Issuance.ReplayAll(ctx, b, ledger.Filter{}, cmp.Or(limit, 100))
-		out := &rest.Body[Tested]{Body: Tested{Items: []Decision{}}}
-		for _, r := range all {
-			out.Body.Items = append(out.Body.Items, decisionOf(r))
-			if r.Refused {
-				out.Body.Refused++
-			} else {
-				out.Body.Allowed++
-			}
-		}
-		return out, err
+		all, isPartial, err := s.Issuance.ReplayAll(ctx, b, ledger.Filter{}, limit)
+		return &rest.Body[Tested]{Body: testedOf(all, isPartial, limit)}, err
 	}
 	base, description := "/v1/tenants/{tenant}/"+k.Collection()+
 		"/{rule}", "Each certificate in the ledger stands for the request that it was issued for. Nothing is changed."
@@ -74,7 +86,7 @@ func (s *api) registerTests(k rules.Kind, title, noun string) {
 		func(ctx context.Context, in *struct {
 			VersionPath
 			Body struct {
-				Limit int `json:"limit,omitempty" minimum:"0" maximum:"1000" doc:"newest valid certificates to look at; default 100"`
+				Limit int `json:"limit,omitempty" minimum:"0" maximum:"1000" doc:"newest valid certificates to look at; default all"`
 			}
 		}) (*rest.Body[Tested], error) {
 			x, err := s.Rules.Get(ctx, in.Tenant, k, in.Rule, in.Version)

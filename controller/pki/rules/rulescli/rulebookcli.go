@@ -136,11 +136,12 @@ func (k kind) test(a *cli.App) *cobra.Command {
 	var limit int
 	c := &cobra.Command{Use: "test NAME", Short: "Show what a " + k.noun + " decides for recorded certificates, and by which rule",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: k.named(a),
-		Long:    "Each valid certificate stands for the request that it was issued for. Nothing is changed. Exit code 10: some would be refused.",
+		Long: "Each valid certificate stands for the request that it was issued for. Nothing is changed. " +
+			"Exit code 10: some would be refused, or the time was too short for all.",
 		Example: fmt.Sprintf("  csm certificate %[1]s test %[2]s\n  csm certificate %[1]s test %[2]s -f %[2]s.yaml", k.noun, k.sample)}
 	c.Flags().StringVarP(&file, "file", "f", "", "test this text; - for stdin (default the newest version)")
 	c.Flags().Uint32Var(&version, "version", 0, "test a version (default the newest)")
-	c.Flags().IntVar(&limit, "limit", 100, "newest certificates to look at")
+	c.Flags().IntVar(&limit, "limit", 0, "try only so many of the newest certificates (default all)")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		r := k.testVersion(k.versionName(s, args[0], version), limit)
 		if file != "" {
@@ -154,11 +155,19 @@ func (k kind) test(a *cli.App) *cobra.Command {
 		if err != nil {
 			return k.inFile(err, args[0], file)
 		}
-		if err := s.Print(ui.View{Object: raw, Table: decisionTable(v),
-			Note: fmt.Sprintf("%d allowed, %d refused", v.Allowed, v.Refused)}); err != nil || v.Refused == 0 {
+
+		note := fmt.Sprintf("%d allowed, %d refused", v.Allowed, v.Refused)
+		if v.Partial {
+			note += "; older certificates were not tried"
+		}
+		if err := s.Print(ui.View{Object: raw, Table: decisionTable(v), Note: note}); err != nil {
 			return err
 		}
-		return fault.New(fault.Differs, "would-refuse", "")
+
+		if v.Refused > 0 || v.Partial && limit == 0 {
+			return fault.New(fault.Differs, "would-refuse", "")
+		}
+		return nil
 	})
 }
 

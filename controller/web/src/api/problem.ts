@@ -9,6 +9,10 @@ export class Problem extends Error {
   /** Tells apart the situations of one reason. */
   readonly case?: string
   readonly remedy?: string
+  /** What is wrong with the members of the request, by their names. */
+  readonly fields: Record<string, string>
+  /** The operation that carries the remedy out. */
+  readonly command: { operation?: string; resource?: string }
   readonly requestId?: string
   /** The approval that the request waits for. */
   readonly approval?: string
@@ -19,6 +23,8 @@ export class Problem extends Error {
     this.reason = document.reason ?? 'unknown'
     this.case = document.case
     this.remedy = document.remedy
+    this.fields = fieldsOf(document)
+    this.command = { operation: document.operation, resource: document.resource }
     this.requestId = document.requestId
     if (this.reason === 'approval-required') this.approval = headers?.get('CSM-Approval') ?? undefined
   }
@@ -27,6 +33,13 @@ export class Problem extends Error {
   get temporary(): boolean {
     return [0, 429, 502, 503, 504].includes(this.status)
   }
+}
+
+function fieldsOf({ field, detail = '', errors }: Document): Record<string, string> {
+  if (field) return { [field]: detail }
+  // A location is a path, such as body.dns[2].
+  const entries = errors?.map(({ location = '', message = '' }) => [location.split(/[.[]/)[1], message])
+  return Object.fromEntries(entries?.filter(([name]) => name) ?? [])
 }
 
 export async function problemOf(response: Response): Promise<Problem> {

@@ -10,7 +10,7 @@ const outcomes: Record<string, string> = {
   ':freeze': 'Froze NAME',
   ':issue': 'Issued the certificate',
   ':pause': 'Paused',
-  ':renew': 'Started the renewal of NAME',
+  ':renew': 'Requested the renewal of NAME',
   ':resume': 'Resumed',
   ':retire': 'Started to retire the old CA of NAME',
   ':rollback': 'Started the rollback of NAME',

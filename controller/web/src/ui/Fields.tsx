@@ -1,4 +1,6 @@
 import { Grid, NativeSelect, PasswordInput, Textarea, TextInput } from '@mantine/core'
+import { Problem } from '@/api'
+import { capitalize } from '@/text/format'
 import { FileField } from './form/FileField'
 import type { Field, Values } from './form/field'
 import { Picker } from './form/Picker'
@@ -23,10 +25,11 @@ export function valuesOf(fields: Field[], typed: Values): Values {
 interface Props {
   fields: Field[]
   values: Values
+  mistakes?: Values
   onChange: (key: string, value: string) => void
 }
 
-export function Fields({ fields, values, onChange }: Props) {
+export function Fields({ fields, values, mistakes, onChange }: Props) {
   if (fields.length === 0) return null
   return (
     <Grid>
@@ -40,6 +43,7 @@ export function Fields({ fields, values, onChange }: Props) {
               <FieldInput
                 field={field}
                 first={i === 0}
+                error={mistakes?.[field.key]}
                 values={values}
                 value={values[field.key] ?? ''}
                 onChange={(value) => onChange(field.key, value)}
@@ -55,17 +59,19 @@ export function Fields({ fields, values, onChange }: Props) {
 interface InputProps {
   field: Field
   first: boolean
+  error?: string
   values: Values
   value: string
   onChange: (value: string) => void
 }
 
-function FieldInput({ field, first, value, values, onChange }: InputProps) {
+function FieldInput({ field, first, error, value, values, onChange }: InputProps) {
   const { label, description, placeholder, required, type, choices, autoComplete = 'off' } = field
   const props = {
     label,
     description,
     required,
+    error,
     value,
     autoComplete,
     'data-autofocus': first || undefined,
@@ -77,8 +83,8 @@ function FieldInput({ field, first, value, values, onChange }: InputProps) {
     if (options.some((option) => option.value === value)) return <NativeSelect {...props} data={options} />
     return <NativeSelect {...props} required value="" data={[{ value: '', label: 'Choose…' }, ...options]} />
   }
-  if (type === 'list' || field.pick) return <Picker {...{ field, first, value, values, onChange }} />
-  if (type === 'file') return <FileField {...{ field, value, onChange }} />
+  if (type === 'list' || field.pick) return <Picker {...{ field, first, error, value, values, onChange }} />
+  if (type === 'file') return <FileField {...{ field, error, value, onChange }} />
   if (type === 'password') return <PasswordInput {...props} />
   if (type === 'code') {
     const font = { fontFamily: 'var(--mantine-font-family-monospace)', fontSize: '0.79rem' }
@@ -96,10 +102,9 @@ function FieldInput({ field, first, value, values, onChange }: InputProps) {
   return <TextInput {...props} placeholder={placeholder} type={type} min={type && 0} />
 }
 
-/** Replaces the key at the start of a controller's message by the label of its field. */
-export function withLabel(message: string, fields: Field[]): string {
-  return message.replace(/^(?:body\.)?(\w+):/, (all, key) => {
-    const field = fields.find((candidate) => candidate.key === key)
-    return field ? `${field.label}:` : all
-  })
+/** What a refusal says about the visible fields, by their keys. */
+export function mistakesOf(error: unknown, fields: Field[], values: Values): Values {
+  if (!(error instanceof Problem)) return {}
+  const wrong = fields.filter(({ key, member = key }) => key in values && error.fields[member])
+  return Object.fromEntries(wrong.map(({ key, member = key }) => [key, capitalize(error.fields[member] ?? '')]))
 }

@@ -4,10 +4,12 @@ import { CircleAlert, CircleCheck, Clock, Info, TriangleAlert } from 'lucide-rea
 import type { ReactNode } from 'react'
 import { Problem } from '@/api'
 import { FirstFew } from './FirstFew'
+import { NameLink } from './NameLink'
 import { Note } from './Page'
 import { Prose } from './Prose'
 import { RemedyButton } from './remedy/RemedyButton'
 import type { Command } from './remedy/remedies'
+import { ScreenButton } from './remedy/ScreenButton'
 import { type Tone, toneOf } from './Status'
 import classes from './ui.module.css'
 
@@ -34,23 +36,26 @@ export function Notice({ tone, title, role, children }: NoticeProps) {
 }
 
 /** What failed, what to do next, and where the manual explains it. */
-export function ProblemNotice({
-  error,
-  message = error.message,
-  onRetry,
-}: {
-  error: Error
-  message?: string
-  onRetry?: () => unknown
-}) {
+export function ProblemNotice({ error, onRetry }: { error: Error; onRetry?: () => unknown }) {
   const problem = error instanceof Problem ? error : undefined
-  return (
-    <Notice tone="bad" role="alert" title={<Prose text={message} />}>
-      {problem?.remedy && (
+  const remedy = problem?.remedy && (
+    <Text>
+      <Prose text={problem.remedy} />
+    </Text>
+  )
+  if (problem?.approval) {
+    return (
+      <Notice tone="busy" role="status" title="A second person must approve this">
         <Text>
-          <Prose text={problem.remedy} />
+          <NameLink name={problem.approval}>Follow the approval</NameLink>, and complete the request there.
         </Text>
-      )}
+      </Notice>
+    )
+  }
+  return (
+    <Notice tone="bad" role="alert" title={<Prose text={error.message} />}>
+      {problem?.command.operation ? <RemedyButton command={problem.command} otherwise={remedy} /> : remedy}
+      {problem?.remedy && <ScreenButton reason={problem.reason} />}
       {problem?.requestId && (
         <Note>
           <Link to="/manual" search={{ q: problem.reason }}>

@@ -3114,14 +3114,17 @@ type ProbeAnswer struct {
 }
 
 type Problem struct {
-	Case      string        `json:"case,omitzero"`     // tells apart the situations of one reason; a release may add some
-	Code      string        `json:"code"`              // class of the fault; the exit code of csm follows from it
-	Detail    string        `json:"detail"`            // what happened
-	Errors    []ErrorDetail `json:"errors,omitzero"`   // the first ten wrong parameters or fields; detail counts the others
-	Instance  string        `json:"instance,omitzero"` // path of the request
-	Reason    string        `json:"reason"`            // stable word for machines, kebab-case
-	Remedy    string        `json:"remedy,omitzero"`   // what to do next
+	Case      string        `json:"case,omitzero"`      // tells apart the situations of one reason; a release may add some
+	Code      string        `json:"code"`               // class of the fault; the exit code of csm follows from it
+	Detail    string        `json:"detail"`             // what happened
+	Errors    []ErrorDetail `json:"errors,omitzero"`    // the first ten wrong parameters or fields; detail counts the others
+	Field     string        `json:"field,omitzero"`     // member of the request that is wrong or missing
+	Instance  string        `json:"instance,omitzero"`  // path of the request
+	Operation string        `json:"operation,omitzero"` // ID of the operation that carries the remedy out
+	Reason    string        `json:"reason"`             // stable word for machines, kebab-case
+	Remedy    string        `json:"remedy,omitzero"`    // what to do next
 	RequestID string        `json:"requestId,omitzero"`
+	Resource  string        `json:"resource,omitzero"` // full name of what that operation acts on
 	Status    int64         `json:"status"`
 	Title     string        `json:"title"`
 	TraceID   string        `json:"traceId,omitzero"` // ID of the request's trace, if it was recorded
@@ -4737,7 +4740,7 @@ type TenantReason struct {
 }
 
 type TestBody struct {
-	Limit *int64 `json:"limit,omitzero"` // newest valid certificates to look at; default 100
+	Limit *int64 `json:"limit,omitzero"` // newest valid certificates to look at; default all
 	Text  string `json:"text"`           // YAML, as in docs/guides/templates.md
 }
 
@@ -4746,7 +4749,7 @@ type TestIdentityProviderRequest struct {
 }
 
 type TestPolicyVersionRequest struct {
-	Limit *int64 `json:"limit,omitzero"` // newest valid certificates to look at; default 100
+	Limit *int64 `json:"limit,omitzero"` // newest valid certificates to look at; default all
 }
 
 type TestSignerRequest struct {
@@ -4754,7 +4757,7 @@ type TestSignerRequest struct {
 }
 
 type TestTemplateVersionRequest struct {
-	Limit *int64 `json:"limit,omitzero"` // newest valid certificates to look at; default 100
+	Limit *int64 `json:"limit,omitzero"` // newest valid certificates to look at; default all
 }
 
 type TestTokenRequest struct {
@@ -4768,7 +4771,8 @@ type TestVaultRequest struct {
 
 type Tested struct {
 	Allowed int64      `json:"allowed"`
-	Items   []Decision `json:"items"`
+	Items   []Decision `json:"items"`            // the first 1,000 refusals, and the first 100 others or as many as the limit
+	Partial bool       `json:"partial,omitzero"` // older certificates were not tried, because of the limit or for lack of time
 	Refused int64      `json:"refused"`
 }
 

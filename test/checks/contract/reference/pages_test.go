@@ -13,6 +13,28 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 )
 
+func TestTheBrowserKnowsTheScreenOfEachRemedy(t *testing.T) {
+	want, err := reference.Screens(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkCurrent(t, "controller/web/src/ui/remedy/screens.json", want)
+}
+
+// checkCurrent compares a generated file, or writes it with -update.
+func checkCurrent(t *testing.T, name, want string) {
+	t.Helper()
+	path := filepath.Join(root, name)
+	if *update {
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if have, _ := os.ReadFile(path); string(have) != want {
+		t.Errorf("%s is outdated: run `make generate`", name)
+	}
+}
+
 func TestTheGeneratedPagesAreCurrent(t *testing.T) {
 	commands := func(program string) func(string) (string, error) {
 		return func(string) (string, error) {
@@ -43,14 +65,6 @@ func TestTheGeneratedPagesAreCurrent(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		path := filepath.Join(root, "docs", "reference", name)
-		if *update {
-			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if have, _ := os.ReadFile(path); string(have) != want {
-			t.Errorf("docs/reference/%s is outdated: run `make generate`", name)
-		}
+		checkCurrent(t, "docs/reference/"+name, want)
 	}
 }

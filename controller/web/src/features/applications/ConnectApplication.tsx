@@ -5,6 +5,7 @@ import { api, call, Problem, useRead } from '@/api'
 import { useTenant } from '@/app/location'
 import { announceWarnings } from '@/features/bundles/warnings'
 import { useCan } from '@/session/permissions'
+import { andThen, type Word } from '@/text/command'
 import { splitLines, splitList } from '@/text/format'
 import { lastId, subjectOf } from '@/text/names'
 import { Action } from '@/ui/Action'
@@ -154,14 +155,18 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
       ]}
       run={connect}
       doneText="Now download the file"
-      command={(values) => [
-        'db',
-        'grant',
-        ['-c', values.cluster],
-        ['--app', idOf(values)],
-        ['--keyspace', splitList(values.keyspaces)[0]],
-        ['--permission', values.rights],
-      ]}
+      command={(values) => {
+        const grant = (keyspace?: string): Word[] => [
+          'db',
+          'grant',
+          ['-c', values.cluster],
+          ['--app', idOf(values)],
+          ['--keyspace', keyspace],
+          ['--permission', values.rights],
+        ]
+        const [first, ...others] = splitList(values.keyspaces)
+        return [...grant(first), ...others.flatMap((keyspace) => [andThen, ...grant(keyspace)])]
+      }}
     />
   )
 }

@@ -3,10 +3,11 @@ import { api, useRead } from '@/api'
 import { useScreenName, useTenant } from '@/app/location'
 import { useUser } from '@/session/session'
 import { label } from '@/text/format'
-import { actorName, lastId } from '@/text/names'
+import { actorName, ancestor, lastId } from '@/text/names'
 import { Action, optionalReasonField, reasonField } from '@/ui/Action'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { Effects } from '@/ui/Effects'
+import { Facts } from '@/ui/Facts'
 import { Loaded } from '@/ui/Loaded'
 import { NameLink } from '@/ui/NameLink'
 import { Note, Page, Section, SideBySide } from '@/ui/Page'
@@ -31,7 +32,16 @@ export default function ApprovalScreen() {
             main={
               <Section title="What is requested">
                 <Stack>
-                  <Effects plan={approval.plan} />
+                  <Effects plan={approval.plan} title={titleOf(approval)} />
+                  <Facts
+                    facts={{
+                      Concerns: (
+                        <NameLink name={approval.plan.name}>
+                          {ancestor(approval.plan.name, 'certificates') ? 'This certificate' : undefined}
+                        </NameLink>
+                      ),
+                    }}
+                  />
                   <details>
                     <summary>The exact request</summary>
                     <CodeBlock

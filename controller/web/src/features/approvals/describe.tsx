@@ -1,4 +1,5 @@
 import type { Schemas } from '@/api'
+import { ancestor, commonName } from '@/text/names'
 import { planTitle } from '@/text/plans'
 import { Status } from '@/ui/Status'
 
@@ -9,6 +10,9 @@ export const givesCertificate = ({ action, plan }: Approval) => action === 'issu
 
 export function titleOf(approval: Approval): string {
   const { plan, request } = approval
+  // The plan of a revocation begins with the certificate's subject.
+  const [revoked] = plan.effects ?? []
+  if (ancestor(plan.name, 'certificates') && plan.verb === 'revoke' && revoked) return `Revoke ${commonName(revoked)}`
   if (!givesCertificate(approval)) return planTitle(plan)
   const { subject, dns } = (request.body ?? {}) as Partial<Schemas['IssueBody']>
   return `Certificate for ${subject || dns?.[0] || `the template ${plan.template}`}`

@@ -18,7 +18,7 @@ import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { EntryDetails } from './EntryDetails'
 import { ExportLog } from './ExportLog'
-import { eventTitle } from './title'
+import { actionOf, eventTitle } from './title'
 
 function filterOf({ actor, action, resource, only, since, from, until }: Filters): string {
   const terms = Object.entries({ actor, action, resource }).flatMap(([field, value]) =>
@@ -34,13 +34,19 @@ function filterOf({ actor, action, resource, only, since, from, until }: Filters
 export default function AuditScreen() {
   const tenant = useTenant()
   const [filters] = useFilters()
+  const actions = useList(api.listAuditActions, '', { whole: true, enabled: !!filters.action }).data ?? []
+  const action = actionOf(
+    filters.action,
+    actions.map(({ name }) => name),
+  )
+  const filter = filterOf({ ...filters, action })
   const systemWide = useCan(api.listAuditEntries, '')
   const everything = systemWide && filters.scope !== 'tenant'
   const entries = useList<'listAuditEntries' | 'listTenantAuditEntries'>(
     everything ? api.listAuditEntries : api.listTenantAuditEntries,
     everything ? '' : tenant,
     {
-      query: { filter: filterOf(filters), pageSize: 25 },
+      query: { filter, pageSize: 25 },
       follows: [''],
     },
   )
@@ -49,7 +55,7 @@ export default function AuditScreen() {
     <Page
       title="Audit log"
       description="Who did what, from where, and why."
-      actions={<ExportLog tenant={everything ? '' : tenant} filter={filterOf(filters)} />}
+      actions={<ExportLog tenant={everything ? '' : tenant} filter={filter} />}
     >
       <Section>
         <Group gap="xs" mb="lg">

@@ -43,17 +43,20 @@ async function saveSigned(tenant: string): Promise<Saved> {
   const { note, size, time } = checkpoint
   if (size > maxEvents) throw new Error(tooMany)
   const parts = [exportHeader(note, keys?.map(({ key }) => key) ?? [])]
+  let withheld = 0
   for (let from = 0; from < size;) {
     const query = { from, to: size, tenant: lastId(tenant) }
     const lines = await (await withinRateLimit(() => download(api.exportAuditEntries, '', { query }))).text()
     if (!lines.endsWith('\n')) throw new Error('the controller’s answer is incomplete; export again')
     parts.push(lines)
-    from += lines.split('\n').length - 1
+    const entries = lines.trimEnd().split('\n')
+    from += entries.length
+    withheld += entries.filter((line) => !JSON.parse(line).event).length
   }
   saveFile('audit.jsonl', new Blob(parts))
   return {
-    summary: `Saved ${count(size, 'event')}, signed ${exactTime(time)}. \`csm audit verify audit.jsonl${tenant && ' --allow-withheld'}\` checks them offline.`,
-    warnings: tenant ? ['Of the events outside this tenant, the file has only the hashes.'] : [],
+    summary: `Saved ${count(size - withheld, 'event')}, signed ${exactTime(time)}. \`csm audit verify audit.jsonl${withheld ? ' --allow-withheld' : ''}\` checks them offline.`,
+    warnings: withheld ? [`Of ${count(withheld, 'other event')}, the file has only the hashes.`] : [],
   }
 }
 

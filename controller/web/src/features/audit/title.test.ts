@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { eventTitle } from './title'
+import { actionOf, eventTitle } from './title'
 
 test.each([
   ['certificate.issue', 'ok', 'Certificate issued'],
@@ -15,3 +15,9 @@ test.each([
   ['audit.fork', 'failed', 'Audit logs differ'],
   ['csm.cluster.v1.Other', 'ok', 'csm.cluster.v1.Other'],
 ])('%s with the result %s', (action, result, title) => expect(eventTitle({ action, result })).toBe(title))
+
+test.each([
+  [' user disabled', 'user.disable'],
+  ['User: attempt to disable', 'user.disable'],
+  ['user.*', 'user.*'],
+])('the filter %s finds %s', (typed, action) => expect(actionOf(typed, ['user.create', 'user.disable'])).toBe(action))

@@ -57,3 +57,9 @@ export function eventTitle({ action, result }: { action: string; result?: string
   if (result !== 'ok' && !namesFailure) return `${subject}: attempt to ${verb} ${particle}${spell(object)}`.trim()
   return `${subject}${object && `: ${spell(object)}`} ${participleOf(verb)} ${particle}`.trim()
 }
+
+/** The action that has the typed text as its title, or else that text. */
+export function actionOf(typed: string | undefined, actions: string[]) {
+  const titles = (action: string) => ['ok', 'refused'].map((result) => eventTitle({ action, result }).toLowerCase())
+  return actions.find((action) => titles(action).includes(typed?.trim().toLowerCase() ?? '')) ?? typed
+}

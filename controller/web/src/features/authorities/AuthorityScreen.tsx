@@ -59,7 +59,10 @@ export default function AuthorityScreen() {
             <Section title="Hierarchy">
               <Hierarchy authority={authority} />
             </Section>
-            <Section title="CA certificates" actions={!authority.noKey && <AddIssuer authority={name} />}>
+            <Section
+              title="CA certificates"
+              actions={authority.issuers?.some(canSignCAs) && <AddIssuer authority={name} />}
+            >
               <Issuers issuers={authority.issuers ?? []} />
             </Section>
             <CrossCertificates authority={name} />
@@ -78,6 +81,9 @@ export default function AuthorityScreen() {
     </Page>
   )
 }
+
+/** A CA whose key is held outside CSM can neither add nor renew an issuing CA. */
+const canSignCAs = ({ kind, keys }: Schemas['Issuer']) => (kind === 'root' || kind === 'intermediate') && !!keys?.length
 
 function Uses({ uses }: { uses: Schemas['AuthorityUse'][] }) {
   if (uses.length === 0) return <Note>Nothing in CSM uses this authority.</Note>
@@ -109,13 +115,17 @@ function Issuers({ issuers }: { issuers: Schemas['Issuer'][] }) {
         ),
         'SHA-256': ({ sha256 }) => <code>{sha256}</code>,
         Expires: ({ notAfter }) => <Time value={notAfter} exact />,
-        '': ({ name, kind, state }) => (
+        '': ({ name, kind, state, parent }) => (
           <Action
             operation={api.renewIssuer}
             name={name}
             label="Renew"
             small
-            hidden={kind !== 'issuing' || state !== 'active'}
+            hidden={
+              kind !== 'issuing' ||
+              state !== 'active' ||
+              !issuers.some((above) => above.name === parent && canSignCAs(above))
+            }
             title={`Renew ${shortName(name)}`}
             description="The issuing CA gets a new certificate. Those that it has issued stay valid."
             fields={[optionalReasonField]}

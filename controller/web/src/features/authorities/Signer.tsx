@@ -38,7 +38,7 @@ export function SetSigner({ tenant, signer }: { tenant: string; signer?: Signer 
       name={signer?.authority ?? `${tenant}/authorities/-`}
       guard={signer?.authority ?? tenant}
       nameOf={nameOf}
-      label={signer ? 'Change the signer' : 'Use your own CA'}
+      label={signer ? 'Change the signer' : 'Let your CA sign for clients'}
       small={!!signer}
       confirmLabel="Save"
       description="Your CA signs what clients see. CSM gets no key of it, and no node trusts its root. See docs/guides/signers.md"

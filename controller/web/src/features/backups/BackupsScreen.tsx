@@ -47,7 +47,10 @@ const columns: Columns<Schemas['Backup']> = {
       <Note>by {controller}</Note>
     </>
   ),
-  Verified: ({ verifyTime }) => (isSet(verifyTime) ? <Time value={verifyTime} /> : 'Never'),
+  Verified: ({ state, verifyTime }) => {
+    if (!isSet(verifyTime)) return 'Never'
+    return state === 'ready' ? <Time value={verifyTime} /> : 'No longer'
+  },
   Size: ({ size }) => size > 0 && `${(size / 2 ** 20).toFixed(1)} MiB`,
   Locked: ({ lock }) => <Lock lock={lock} />,
   '': ({ name, state }) => (

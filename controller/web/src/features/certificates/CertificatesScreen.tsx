@@ -85,7 +85,7 @@ function Issued({ tenant }: { tenant: string }) {
       <Empty
         icon={SearchX}
         title="No certificate matches"
-        hint="Try a part of a name, or the first eight digits of a serial or fingerprint."
+        hint="Try a part of a name, a whole serial, or the first eight digits of a fingerprint."
       />
     ) : (
       <Empty

@@ -1,9 +1,10 @@
 import { Group, Input, Stack, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useEffect, useEffectEvent } from 'react'
-import { count, someOf, splitList } from '@/text/format'
+import { Fragment, useEffect, useEffectEvent } from 'react'
+import { count, splitList } from '@/text/format'
 import type { Field, Values } from '@/ui/Fields'
 import { Loaded, Skeletons } from '@/ui/Loaded'
+import { NameLink } from '@/ui/NameLink'
 import { Notice } from '@/ui/Notice'
 import { Note } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
@@ -110,6 +111,8 @@ function Choice({ clients, authority, value, onChange }: ChoiceProps & { clients
   )
 }
 
+const namedOwners = 20
+
 /** The clients that a rotation waits for, and those that it may cut off, by application. */
 export function ClientsAtRisk({
   clients,
@@ -120,7 +123,7 @@ export function ClientsAtRisk({
   authority: string
   except?: string
 }) {
-  const { groups, loading } = useClientGroups(clients ?? [], authority)
+  const { groups, loading, applicationOf } = useClientGroups(clients ?? [], authority)
   if (loading) return <Skeletons />
   const chosen = new Set(splitList(except))
   const unknown = clients?.map(({ name, named, detail }) => {
@@ -160,10 +163,13 @@ export function ClientsAtRisk({
         title={excepted ? `${all} may lose access` : `The rotation waits for ${all}`}
       >
         <Text>
-          {someOf(
-            counted.map(({ owner, n }) => `${owner} (${n})`),
-            20,
-          )}
+          {counted.slice(0, namedOwners).map(({ owner, n }, i) => (
+            <Fragment key={owner}>
+              {i > 0 && ', '}
+              <NameLink name={applicationOf(owner) ?? owner}>{owner}</NameLink> ({n})
+            </Fragment>
+          ))}
+          {counted.length > namedOwners && ` and ${counted.length - namedOwners} more`}
         </Text>
         {!excepted && (
           <Note>

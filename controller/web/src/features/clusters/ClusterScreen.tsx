@@ -54,6 +54,12 @@ export default function ClusterScreen() {
   const managed = !!members?.some((node) => !needsSetup(node))
   const idle = !migration && !rollout && !rotation && cluster?.state !== 'released'
   const isAdopted = rotation?.kind === 'takeover' && rotation.phase === 'reissued'
+  const isMoving =
+    !!rotation &&
+    rotation.authorityBefore !== rotation.authorityAfter &&
+    !['reissued', 'retire'].includes(rotation.phase)
+  const isSigned =
+    managed && !members?.some(servesForeign) && !(isMoving && cluster?.authority === rotation.authorityAfter)
   const hasSecured = migrations.some(({ secure, state }) => secure && state === 'done')
   const guided = useCan(api.checkClusterReadiness, name) && idle && (!managed || members?.some(needsSetup))
   const { summaryOf, loading } = useSummaries(tenant, name)
@@ -73,7 +79,7 @@ export default function ClusterScreen() {
       description={
         cluster && (
           <>
-            {count(cluster.nodes, 'node')}, {managed && !members?.some(servesForeign) ? 'signed' : 'to be signed'} by{' '}
+            {count(cluster.nodes, 'node')}, {isSigned ? 'signed' : 'to be signed'} by{' '}
             <NameLink name={cluster.authority} /> · <NameLink name={`${name}/readiness`}>Readiness</NameLink> ·{' '}
             <NameLink name={`${name}/database`}>Database</NameLink> ·{' '}
             <NameLink name={`${name}/pushTargets`}>Push over SSH</NameLink>

@@ -67,7 +67,12 @@ export function useClientGroups(clients: Client[], authority: string) {
     if (bundle) return lastId(bundle.application || bundle.name)
     return seen ? 'Unregistered clients' : 'Other clients'
   }
+  const holders = [...(certificates.data ?? []), ...(bundles.data ?? [])].flatMap(
+    ({ application }) => application || [],
+  )
   return {
+    /** The application behind a group, if it is one. */
+    applicationOf: (owner: string) => holders.find((name) => lastId(name) === owner),
     loading: certificates.fetching && !certificates.data,
     groups: groupBy(
       clients.filter(({ name }) => !waivers[name]),

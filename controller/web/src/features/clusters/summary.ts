@@ -67,7 +67,9 @@ export const verdictOf = (summary?: Summary) => summary?.verdict ?? noVerdict
 
 export function describeNodes({ running, nodes, notRunning }: Summary): string {
   const others = Object.entries(notRunning ?? {}).map(([liveness, n]) => `${n} ${liveness}`)
-  return [`${running} of ${nodes} running`, ...others].join(', ')
+  // Cassandra may well run on a node whose agent is away.
+  const seen = notRunning?.unreachable || notRunning?.unknown ? 'seen running' : 'running'
+  return [`${running} of ${nodes} ${seen}`, ...others].join(', ')
 }
 
 export const describeWork = ({ work }: Summary) => work?.map(({ title, state }) => `${title} (${state})`).join(', ')

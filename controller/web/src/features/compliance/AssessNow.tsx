@@ -11,6 +11,7 @@ export function AssessNow() {
       label="Assess now"
       icon={RefreshCw}
       description="The controllers also assess the tenant every five minutes."
+      doneText="Started the assessment"
       command={() => ['compliance', 'assess']}
     />
   )

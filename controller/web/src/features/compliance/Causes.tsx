@@ -1,4 +1,5 @@
 import { Anchor, Group } from '@mantine/core'
+import { Link } from '@tanstack/react-router'
 import { api, type Schemas } from '@/api'
 import { useFilters } from '@/app/location'
 import { capitalize, count, groupBy, someOf } from '@/text/format'
@@ -56,7 +57,7 @@ export function TriageAll({ findings }: { findings: Finding[] }) {
 
 /** One row for each rule that is not met. The findings arrive with the highest risk first. */
 export function Causes({ findings }: { findings: Finding[] }) {
-  const [, setFilters] = useFilters()
+  const [filters] = useFilters()
   const causes = groupBy(findings, ({ rule }) => rule).map(([name, members]) => ({
     name,
     members,
@@ -82,7 +83,11 @@ export function Causes({ findings }: { findings: Finding[] }) {
         Risk: ({ worst }) => <Status state={worst.level} tone={tones[worst.level]} />,
         Affects: ({ name, members, accepted }) => (
           <div>
-            <Anchor component="button" mih={24} onClick={() => setFilters({ rule: name })}>
+            <Anchor
+              display="inline-block"
+              mih={24}
+              renderRoot={(props) => <Link {...props} to="." search={{ ...filters, rule: name }} />}
+            >
               {count(members.length, 'finding')}
               {accepted > 0 && `, ${accepted} accepted`}
             </Anchor>

@@ -17,6 +17,7 @@ import { Detail } from '@/ui/Prose'
 import { RemedyButton } from '@/ui/remedy/RemedyButton'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
+import { AssessNow } from './AssessNow'
 import { acceptance, Causes, ownerField, TriageAll, tones } from './Causes'
 import classes from './compliance.module.css'
 import { Observed } from './Observed'
@@ -216,7 +217,20 @@ export default function FindingsScreen() {
     </>
   )
   return (
-    <Page title="Findings" description="What does not meet the rules of the enforced profiles.">
+    <Page
+      title="Findings"
+      description={
+        <>
+          What does not meet the rules of the enforced profiles.{' '}
+          {assessment?.time && (
+            <>
+              Assessed <Time value={assessment.time} />.
+            </>
+          )}
+        </>
+      }
+      actions={<AssessNow />}
+    >
       <Section title="Open findings by risk" description={notes.filter(Boolean).join(' ')}>
         <RiskChart
           findings={all.data?.filter((finding) => finding.state === 'open') ?? []}
@@ -231,7 +245,11 @@ export default function FindingsScreen() {
                 <Empty
                   icon={ShieldCheck}
                   title={
-                    all.data?.length ? 'No finding matches' : assessment?.time ? 'No findings' : 'Not assessed yet'
+                    all.data?.length
+                      ? 'No finding matches'
+                      : assessment?.time
+                        ? 'No findings in the last assessment'
+                        : 'Not assessed yet'
                   }
                 />
               )

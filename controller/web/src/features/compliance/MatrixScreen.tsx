@@ -1,15 +1,15 @@
 import { Modal, Stack, Text } from '@mantine/core'
-import { ClipboardCheck, RefreshCw } from 'lucide-react'
+import { ClipboardCheck } from 'lucide-react'
 import { api, type Schemas, useRead } from '@/api'
 import { useFilters, useTenant } from '@/app/location'
 import { label } from '@/text/format'
-import { Action } from '@/ui/Action'
 import { DataTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { Loaded } from '@/ui/Loaded'
 import { Note, Page, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
+import { AssessNow } from './AssessNow'
 import classes from './compliance.module.css'
 import { ManualPart } from './ManualPart'
 import { Observed } from './Observed'
@@ -23,18 +23,8 @@ const counts = ({ met, notMet, unknown }: Schemas['Tally']) => `${met} met, ${no
 export default function MatrixScreen() {
   const tenant = useTenant()
   const assessment = useRead(api.getAssessment, tenant)
-  const run = (
-    <Action
-      operation={api.runAssessment}
-      name={tenant}
-      label="Assess now"
-      icon={RefreshCw}
-      description="The controllers also assess the tenant every five minutes."
-      command={() => ['compliance', 'assess']}
-    />
-  )
   return (
-    <Page title="Compliance" description={assessment.data?.disclaimer} actions={run}>
+    <Page title="Compliance" description={assessment.data?.disclaimer} actions={<AssessNow />}>
       <Loaded query={assessment}>
         {(value) =>
           value.time ? <Matrix assessment={value} /> : <Empty icon={ClipboardCheck} title="Not assessed yet" />

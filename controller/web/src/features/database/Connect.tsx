@@ -15,7 +15,7 @@ export function SetUpDatabase({ primary }: { primary?: boolean }) {
       title={`Connect CSM to ${cluster.id}`}
       description="CSM logs in once as a superuser, and creates a role for itself. It does not store this password."
       fields={[
-        { key: 'superuser', label: 'Superuser', initial: 'cassandra', required: true, half: true },
+        { key: 'superuser', label: 'Superuser', initial: primary ? 'cassandra' : 'admin', required: true, half: true },
         { key: 'password', label: 'Password', type: 'password', required: true, half: true },
         {
           key: 'keyspaces',

@@ -14,6 +14,9 @@ export function RoleStatus({ of: { state, problem, drift, revived } }: { of: Pro
   return <Status state={state} />
 }
 
+/** Whether access still has its expiry ahead, and was not ended early. */
+export const isGranted = ({ state }: Progress) => state === 'active' || state === 'pending'
+
 export function Proofs({ of: { proofs } }: { of: Progress }) {
   if (!proofs?.length) return null
   return (

@@ -1,5 +1,6 @@
 import { api, useRead } from '@/api'
 import { useScreenName } from '@/app/location'
+import { DownloadBundle } from '@/features/bundles/BundleActions'
 import { actorName, ancestor, lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { Facts } from '@/ui/Facts'
@@ -9,7 +10,7 @@ import { Notice } from '@/ui/Notice'
 import { Page, Section } from '@/ui/Page'
 import { Time } from '@/ui/Time'
 import { useCluster } from './cluster'
-import { Proofs, RoleStatus } from './Progress'
+import { isGranted, Proofs, RoleStatus } from './Progress'
 
 export default function RequestScreen() {
   const name = useScreenName()
@@ -17,20 +18,24 @@ export default function RequestScreen() {
   const query = useRead(api.getAccessRequest, name, {
     follows: [`${cluster.name}/databaseRoles`, `${ancestor(cluster.name, 'tenants')}/bundles`],
   })
+  const bundle = useRead(api.getBundle, query.data?.bundle, { enabled: !!query.data?.bundle }).data
   return (
     <Page
       title={`Temporary access ${lastId(name)}`}
       parent={{ label: `Temporary access to ${cluster.id}`, name: `${cluster.name}/accessRequests` }}
       status={query.data && <RoleStatus of={query.data} />}
       actions={
-        <Action
-          operation={api.revokeAccessRequest}
-          name={name}
-          label="End now"
-          danger
-          hidden={query.data?.state !== 'active'}
-          command={() => cluster.command('access', 'revoke', lastId(name))}
-        />
+        <>
+          <Action
+            operation={api.revokeAccessRequest}
+            name={name}
+            label="End now"
+            danger
+            hidden={query.data?.state !== 'active'}
+            command={() => cluster.command('access', 'revoke', lastId(name))}
+          />
+          {bundle && <DownloadBundle bundle={bundle} />}
+        </>
       }
     >
       <Loaded query={query}>
@@ -47,7 +52,7 @@ export default function RequestScreen() {
                   Approval: <NameLink name={request.approval} />,
                   'Login role': request.loginRole,
                   Granted: <Time value={request.createTime} exact />,
-                  Expires: request.expireTime && <Time value={request.expireTime} exact />,
+                  Expires: isGranted(request) && request.expireTime && <Time value={request.expireTime} exact />,
                   'Last use': request.lastUseTime ? <Time value={request.lastUseTime} /> : 'Not seen',
                   'Why it ends': request.endReason,
                 }}

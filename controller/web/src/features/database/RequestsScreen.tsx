@@ -9,13 +9,13 @@ import { Page, Section } from '@/ui/Page'
 import { useDatabaseRoles } from '@/ui/pick'
 import { Time } from '@/ui/Time'
 import { ClusterLinks, useCluster } from './cluster'
-import { RoleStatus } from './Progress'
+import { isGranted, RoleStatus } from './Progress'
 
 const columns: Columns<Schemas['AccessRequest']> = {
   Requester: ({ name, requester }) => <NameLink name={name}>{actorName(requester)}</NameLink>,
   Role: ({ role }) => role,
   State: (request) => <RoleStatus of={request} />,
-  Expires: ({ expireTime }) => <Time value={expireTime} />,
+  Expires: (request) => isGranted(request) && <Time value={request.expireTime} />,
   Reason: ({ reason }) => reason,
 }
 

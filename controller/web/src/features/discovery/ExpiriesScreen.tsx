@@ -6,7 +6,7 @@ import { useFilters } from '@/app/location'
 import { useHolds } from '@/session/permissions'
 import { useTenants } from '@/session/tenants'
 import { exactTime, filterValue } from '@/text/format'
-import { actorName } from '@/text/names'
+import { actorName, ancestor } from '@/text/names'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { ChoiceFilter } from '@/ui/FilterBar'
@@ -54,11 +54,15 @@ export default function ExpiriesScreen() {
           list={items}
           empty={<Empty icon={Hourglass} title="Nothing matches" />}
           columns={{
-            What: ({ label, resource }) => (
+            What: ({ kind, label, resource }) => (
               <div>
                 {label}
                 <Note>
-                  <NameLink name={resource} />
+                  {kind === 'exception' ? (
+                    <NameLink name={`${ancestor(resource, 'tenants')}/findings`}>Findings</NameLink>
+                  ) : (
+                    <NameLink name={resource} />
+                  )}
                 </Note>
               </div>
             ),

@@ -23,7 +23,7 @@ export function Inventory() {
   return (
     <>
       <Group gap="xs" mb="lg">
-        <SearchFilter label="Search by name, path, address or fingerprint" />
+        <SearchFilter label="Search by name, path, address, serial or fingerprint" />
         <ChoiceFilter
           param="status"
           label="Status"

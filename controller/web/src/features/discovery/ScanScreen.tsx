@@ -116,7 +116,7 @@ export default function ScanScreen() {
             <Facts
               facts={{
                 Targets: firstOf(scan.targets),
-                Ports: scan.ports?.join(', '),
+                'Ports, where a target names none': scan.ports?.join(', '),
                 Depth: scan.deep ? 'Deep' : 'Quick',
                 'Last run': <LastRun scan={scan} />,
                 'Not reached': firstOf(scan.runs?.[0]?.notReached),

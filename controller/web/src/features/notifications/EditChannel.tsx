@@ -78,7 +78,13 @@ function fieldsOf(channel?: Channel): Field[] {
     { ...email('oauthUrl'), label: 'OAuth token URL' },
     { ...email('oauthClientId'), label: 'OAuth client ID' },
     { ...secret, key: 'token', label: 'Bearer token', when: only('webhook', 'heartbeat') },
-    ...Object.entries(secrets).map(([type, label]) => ({ ...secret, key: `secret-${type}`, label, when: only(type) })),
+    ...Object.entries(secrets).map(([type, label]) => ({
+      ...secret,
+      key: `secret-${type}`,
+      member: 'secret',
+      label,
+      when: only(type),
+    })),
     {
       key: 'caCertificates',
       label: 'Private CA of the receiver (PEM)',

@@ -22,9 +22,11 @@ export function Waiting() {
                 <Time value={since} />
               </Note>
             </div>
-            <Button component={Link} to={`/${screen}`} size="xs" flex="none" aria-label={`${verb}: ${title}`}>
-              {verb}
-            </Button>
+            {verb && (
+              <Button component={Link} to={`/${screen}`} size="xs" flex="none" aria-label={`${verb}: ${title}`}>
+                {verb}
+              </Button>
+            )}
           </Group>
         ))}
       </FirstFew>

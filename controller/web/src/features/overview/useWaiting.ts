@@ -14,14 +14,16 @@ export interface Task {
   screen: string
   title: string
   detail: string
-  verb: string
+  /** The label of the button that opens the screen. */
+  verb?: string
   since?: string
 }
 
 /** These waits depend on who the user is, or have more details in their own lists. */
 const listedInDetail = ['approval-pending', 'approval-unused', 'join-pending', 'restore-held', 'review-overdue']
 
-function taskOf({ resource = '', message, waitsFor = '', command }: Schemas['DoctorFinding'], tenant: string): Task {
+function taskOf(finding: Schemas['DoctorFinding'], tenant: string): Task {
+  const { resource = '', message, waitsFor = '', command } = finding
   const cluster = ancestor(resource, 'clusters')
   const [noun = ''] = waitsFor.split(':')
   const process = noun === 'migration' ? 'Security change' : label(noun)
@@ -32,6 +34,13 @@ function taskOf({ resource = '', message, waitsFor = '', command }: Schemas['Doc
       title: `Requests of ${lastId(cluster)}`,
       detail: message,
       verb: 'Open',
+    }
+  // No screen shows the system's own rotation.
+  if (!cluster && !remedy)
+    return {
+      screen: tenant,
+      title: process,
+      detail: [message, command && `\`${command.line}\``].filter(Boolean).join('; '),
     }
   return {
     screen: cluster || (remedy?.screen ?? tenant),

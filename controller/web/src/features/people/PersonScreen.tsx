@@ -88,6 +88,7 @@ function Actions({ user }: { user: Schemas['User'] }) {
     name,
     label,
     title: `${label}: ${id}`,
+    knownAs: id,
     fields: [optionalReasonField],
     command: ({ reason }: { reason?: string }) => ['user', verb, id, ...(reason ? ['--reason', reason] : [])],
   })

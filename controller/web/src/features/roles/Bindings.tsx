@@ -164,7 +164,7 @@ function Grant({ subject, systemWide }: { subject?: string; systemWide?: boolean
           half: !systemWide,
         },
         { key: 'scope', label: 'Scope', choices: scopes, half: true, when: () => !systemWide },
-        { key: 'ttl', label: 'Expires after', placeholder: 'never, or for example 8h' },
+        { key: 'ttl', label: 'Expires after', placeholder: '8h', description: 'Leave it empty to keep the role' },
         optionalReasonField,
       ]}
       body={(values) => ({ ...chosen(values), ttl: values.ttl })}

@@ -31,7 +31,7 @@ export function TestRule({ operation, name, text }: Props) {
         >
           Test
         </Button>
-        <Note>Tries the text on recent certificates, and changes nothing.</Note>
+        <Note>Tries the text on the valid certificates, and changes nothing.</Note>
       </Group>
       {current && test.error && <ProblemNotice error={test.error} />}
       {current && test.data && <Result {...test.data} />}
@@ -39,16 +39,16 @@ export function TestRule({ operation, name, text }: Props) {
   )
 }
 
-function Result({ allowed, refused, items }: Schemas['Tested']) {
+function Result({ allowed, refused, partial, items }: Schemas['Tested']) {
   if (allowed + refused === 0)
     return <Notice tone="idle" role="status" title="The text is valid. There is no certificate to try it on." />
   const causes = groupBy(items?.filter((item) => !item.allowed) ?? [], ({ message }) => message ?? 'refused')
   return (
     <>
       <Notice
-        tone={refused ? 'warn' : 'ok'}
+        tone={refused || partial ? 'warn' : 'ok'}
         role="status"
-        title={`Tried on ${count(allowed + refused, 'certificate')}: ${refused || 'none'} would be refused`}
+        title={`Tried on ${count(allowed + refused, 'certificate')}: ${refused || 'none'} would be refused${partial ? '. Older ones were not tried.' : ''}`}
       />
       <Findings
         tone="idle"

@@ -1,13 +1,12 @@
 import { Anchor, Button, Group, Stack, Text, TextInput } from '@mantine/core'
 import { SquareTerminal } from 'lucide-react'
-import { type MouseEvent, type ReactNode, useEffect, useEffectEvent, useState } from 'react'
+import { type MouseEvent, type ReactNode, useEffect, useEffectEvent, useRef, useState } from 'react'
 import { type OperationId, Problem } from '@/api'
 import { csmCommand } from '@/text/command'
 import { endangered } from '@/text/plans'
 import { CodeBlock } from '../CodeBlock'
 import { Effects } from '../Effects'
-import { Fields, valuesOf, withLabel } from '../Fields'
-import { NameLink } from '../NameLink'
+import { Fields, mistakesOf, valuesOf } from '../Fields'
 import { Notice, ProblemNotice } from '../Notice'
 import { Note } from '../Page'
 import { Prose } from '../Prose'
@@ -39,17 +38,17 @@ export function ActionForm<Id extends OperationId, Plan, Result>({ action, onClo
   const skipEmptyForm = useEffectEvent(() => hasPlan && fields.length === 0 && review.send())
   useEffect(() => void skipEmptyForm(), [])
 
+  const form = useRef<HTMLFormElement>(null)
+  const refusal = confirm.error ?? review.error
+  useEffect(() => void (refusal && focusMistake(form.current)), [refusal])
+
   if (confirm.isSuccess && action.showResult)
     return <Finished onClose={onClose}>{action.showResult(confirm.data as Result, values)}</Finished>
   if (confirm.error instanceof Problem && confirm.error.approval) {
     return (
       <Finished onClose={onClose}>
-        <Notice tone="busy" role="status" title="A second person must approve this">
-          <Text>
-            Nothing has changed yet. <NameLink name={confirm.error.approval}>Follow the approval</NameLink>, and
-            complete the request there.
-          </Text>
-        </Notice>
+        <ProblemNotice error={confirm.error} />
+        <Text>Nothing has changed yet.</Text>
       </Finished>
     )
   }
@@ -64,7 +63,9 @@ export function ActionForm<Id extends OperationId, Plan, Result>({ action, onClo
   const blocked = !!reviewed && !!action.blocked?.(reviewed.own)
   const planNext = hasPlan && (!reviewed || outdated || blocked)
   const planChanged = confirm.error instanceof Problem && confirm.error.reason === 'plan-hash'
-  const error = planChanged ? outdatedPlan : (confirm.error ?? review.error ?? reviewed?.refusal)
+  const error = planChanged ? outdatedPlan : (refusal ?? reviewed?.refusal)
+  const mistakes = mistakesOf(error, fields, values)
+  const marked = fields.filter(({ key }) => mistakes[key])
   const command = action.command?.(values, reviewed?.own)
   const confirmLabel = change?.needsApproval ? 'Ask for approval' : (action.confirmLabel ?? action.label)
   const back = () => {
@@ -82,6 +83,7 @@ export function ActionForm<Id extends OperationId, Plan, Result>({ action, onClo
 
   return (
     <form
+      ref={form}
       onSubmit={(event) => {
         event.preventDefault()
         event.stopPropagation()
@@ -103,7 +105,17 @@ export function ActionForm<Id extends OperationId, Plan, Result>({ action, onClo
         ) : (
           error && (
             <InView>
-              <ProblemNotice error={error} message={withLabel(error.message, fields)} />
+              {marked.length === 0 ? (
+                <ProblemNotice error={error} />
+              ) : (
+                <Notice
+                  tone="bad"
+                  role="alert"
+                  title={`Check ${marked.map(({ label }) => `“${label}”`).join(' and ')}`}
+                >
+                  {reviewed && marked.map(({ key }) => <Text key={key}>{mistakes[key]}</Text>)}
+                </Notice>
+              )}
             </InView>
           )
         )}
@@ -127,19 +139,20 @@ export function ActionForm<Id extends OperationId, Plan, Result>({ action, onClo
                 </Anchor>
               </Note>
             )}
-            <Fields fields={fields} values={values} onChange={draft.set} />
+            <Fields fields={fields} values={values} mistakes={mistakes} onChange={draft.set} />
           </>
         )}
-        <Stack pos="sticky" bottom={0} py="sm" mb={-12} bg="var(--mantine-color-body)" style={{ zIndex: 2 }}>
-          {nameToType && !reviewed?.refusal && !blocked && (
-            <TextInput
-              label={`Type “${nameToType}” to confirm`}
-              autoComplete="off"
-              value={typedName}
-              onChange={({ target }) => setTypedName(target.value)}
-            />
-          )}
+        {/* It stands below the plan, so that on a small screen the user passes each warning first. */}
+        {nameToType && !reviewed?.refusal && !blocked && (
+          <TextInput
+            label={`Type “${nameToType}” to confirm`}
+            autoComplete="off"
+            value={typedName}
+            onChange={({ target }) => setTypedName(target.value)}
+          />
+        )}
 
+        <Stack pos="sticky" bottom={0} py="sm" mb={-12} bg="var(--mantine-color-body)" style={{ zIndex: 2 }}>
           {showCommand && command && (
             <CodeBlock
               code={csmCommand(name, [...command, ['--plan', !action.plan && change?.grave && change.hash]])}
@@ -200,6 +213,12 @@ function Finished({ children, onClose }: { children: ReactNode; onClose: () => v
 }
 
 const scrollTo = (element: HTMLElement | null) => void element?.scrollIntoView({ block: 'center' })
+
+function focusMistake(form: HTMLFormElement | null) {
+  const input = form?.querySelector<HTMLElement>('[data-error] :is(input, select, textarea)') ?? null
+  input?.focus()
+  scrollTo(input)
+}
 
 /** The submit button is always visible, so the answer to it must be too. */
 function InView({ children }: { children: ReactNode }) {

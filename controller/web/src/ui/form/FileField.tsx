@@ -7,11 +7,13 @@ const maxBytes = 1 << 20
 /** Reads a text file in the browser. The action decides which parts of it to send. */
 export function FileField({
   field,
+  error,
   value,
   onChange,
   problemOf,
 }: {
   field: Field
+  error?: string
   value: string
   onChange: (value: string) => void
   /** Says what is wrong with the text. The browser then does not submit the form. */
@@ -32,7 +34,7 @@ export function FileField({
       label={field.label}
       description={field.description}
       withAsterisk={field.required}
-      error={value && problemOf?.(value)}
+      error={(value && problemOf?.(value)) || error}
       required={field.required && !value}
       onChange={({ target }) => read(target)}
     />

@@ -6,13 +6,14 @@ import type { Field, Values } from './field'
 interface Props {
   field: Field
   first: boolean
+  error?: string
   value: string
   values: Values
   onChange: (value: string) => void
 }
 
 /** Offers what exists. It also takes other text, because a user may name what they may not list. */
-export function Picker({ field, first, value, values, onChange }: Props) {
+export function Picker({ field, first, error, value, values, onChange }: Props) {
   const { label, description, placeholder, required, type, commas, pick = [] } = field
   // An open list covers the form's buttons, so the focus alone does not open it.
   const [opened, setOpened] = useState(false)
@@ -22,6 +23,7 @@ export function Picker({ field, first, value, values, onChange }: Props) {
     label,
     description,
     required,
+    error,
     data,
     limit: 50,
     rightSection: data.length > 0 && <ComboboxChevron size="sm" />,

@@ -5,6 +5,8 @@ export type Values = Record<string, string | undefined>
 
 export interface Field {
   key: string
+  /** The member of the request that it fills, if that is not its key. */
+  member?: string
   label: string
   description?: string
   placeholder?: string

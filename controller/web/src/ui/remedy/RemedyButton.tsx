@@ -1,6 +1,7 @@
 import { Button } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
 import { ArrowRight } from 'lucide-react'
+import type { ReactNode } from 'react'
 import { useScreenName } from '@/app/location'
 import { can } from '@/session/permissions'
 import { useUser } from '@/session/session'
@@ -8,15 +9,22 @@ import { useTenants } from '@/session/tenants'
 import { type Command, remedyOf } from './remedies'
 import { requestDialog } from './request'
 
+interface Props {
+  command: Command | undefined
+  primary?: boolean
+  /** Shown to a user who gets no button. */
+  otherwise?: ReactNode
+}
+
 /** Does in the browser what a remedy's command does. It opens a dialog, and never confirms one. */
-export function RemedyButton({ command, primary }: { command: Command | undefined; primary?: boolean }) {
+export function RemedyButton({ command, primary, otherwise }: Props) {
   const user = useUser()
   const navigate = useNavigate()
   const here = useScreenName()
   const remedy = remedyOf(command, `tenants/${useTenants().current}`)
-  if (!remedy) return null
+  if (!remedy) return otherwise
   const { label, operation, name, screen } = remedy
-  if (!can(user, operation, name) || (screen === here && operation.method === 'GET')) return null
+  if (!can(user, operation, name) || (screen === here && operation.method === 'GET')) return otherwise
   async function follow() {
     if (screen !== here) await navigate({ to: `/${screen}` })
     if (operation.method !== 'GET') requestDialog(operation, name)

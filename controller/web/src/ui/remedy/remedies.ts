@@ -69,6 +69,7 @@ const buttons: Partial<Record<OperationId, Button>> = {
   unfreezeSystem: [api.unfreezeSystem, 'Unfreeze the system', () => 'tenants'],
   unfreezeTenant: [api.unfreezeTenant, 'Unfreeze the tenant', listOf('clusters')],
   updateBackupSettings: [api.updateBackupSettings, 'Set up backups', backups],
+  updateNotificationSettings: [api.updateNotificationSettings, 'Allow a destination', listOf('channels')],
 }
 
 /** The button for a command, if the controller has named an operation that the interface offers. */

@@ -1,1 +1,0 @@
-import{Qc as e,lt as t,ut as r}from"./index-Cog8fst9.js";import{n}from"./BundleTable-BW11_qP0.js";var i=e();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};

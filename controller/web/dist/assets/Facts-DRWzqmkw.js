@@ -1,1 +1,0 @@
-import{Dl as e,Pl as t,Qc as n,ft as r}from"./index-Cog8fst9.js";var i=t(e(),1),a=n();function o({facts:e}){return a.jsx(`dl`,{className:r.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};

@@ -1,1 +1,0 @@
-import{Qc as e,ct as t,h as n}from"./index-Cog8fst9.js";var r={cells:`_cells_1j0ta_1`,cell:`_cell_1j0ta_1`,bars:`_bars_1j0ta_25`,bar:`_bar_1j0ta_25`},i=e();function a({source:e,observeTime:r}){return e?i.jsxs(t,{children:[`Source: `,e,r&&i.jsxs(i.Fragment,{children:[`, `,i.jsx(n,{value:r})]})]}):null}export{r as n,a as t};

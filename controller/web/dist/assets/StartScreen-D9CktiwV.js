@@ -1,1 +1,0 @@
-import{Dl as e,Ks as t,Pl as n,Qc as c,a,js as i,k as o,r,s}from"./index-Cog8fst9.js";var l=n(e(),1),u=c();function d(){let[e]=a().entries,n=`tenants/${o().current}`,c=e?.to===`/${n}`;return l.useLayoutEffect(()=>{c&&i.prefetchQuery(s(n))},[c,n]),e?u.jsx(t,{to:e.to,replace:!0}):u.jsx(r,{})}export{d as default};
