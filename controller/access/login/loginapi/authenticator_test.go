@@ -78,6 +78,14 @@ func TestWithLimitProgramsOnlyAPersonSetsPasswords(t *testing.T) {
 	}
 }
 
+func TestAKeyWithLimitsSetsNoPassword(t *testing.T) {
+	s := &api{logins: logintest.New(t).Service}
+	limited := &rest.Principal{Method: rest.ByAPIKey, Limit: &rest.Limit{}}
+	if got := reasonOf(s.checkSetsPasswords(s.OnBehalfOf(t.Context(), limited, "", ""))); got != "not-allowed" {
+		t.Errorf("got %q, want not-allowed", got)
+	}
+}
+
 func TestAUserWhoseRoleExpiresStillGetsTheirOwnCredentials(t *testing.T) {
 	f := logintest.On(t, statetest.New(t, append(logintest.Modules(), access.Module())...))
 	ada := logIn(t, f, login.NewUser{Username: "ada"}).User

@@ -42,7 +42,8 @@ func TestOnlyATooOldCsmIsRefused(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 
-	for program, want := range map[string]bool{"csm/v1.1.0": true, "csm/0548a253": true, "csm/v1.2.0": false, "csm/dev": false, "curl/1.0.0": false} {
+	for program, want := range map[string]bool{"csm/v1.1.0": true, "csm/0548a253": true, "csm/v1.2.0": false, "csm/dev": false, "curl/1.0.0": false,
+		"v1.1.0": false} {
 		request, answer := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/whoami", nil), httptest.NewRecorder()
 		request.Header.Set("User-Agent", program)
 		u.w.Handler.ServeHTTP(answer, request)
@@ -50,5 +51,11 @@ func TestOnlyATooOldCsmIsRefused(t *testing.T) {
 		if got := strings.Contains(answer.Body.String(), "too old: upgrade it to 1.2.0 or later"); got != want {
 			t.Errorf("%s is refused: got %t, want %t: %s", program, got, want, answer.Body)
 		}
+	}
+
+	request, answer := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/readyz", nil), httptest.NewRecorder()
+	request.Header.Set("User-Agent", "csm/v1.1.0")
+	if u.w.Handler.ServeHTTP(answer, request); answer.Code == http.StatusForbidden {
+		t.Errorf("a path outside the API is refused: %s", answer.Body)
 	}
 }
