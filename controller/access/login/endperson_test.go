@@ -33,7 +33,9 @@ func TestAPersonEndsOnlyWithAllAccountsThatExist(t *testing.T) {
 
 func TestOnlyAControllersHostEndsTheLastAdministrator(t *testing.T) {
 	f := fixtureWith(t, statetest.New, login.Hooks{
-		KeepAdministrator: func(*state.Apply, func() error) error { return fault.New(fault.Refused, "last-administrator", "none is left") }})
+		KeepAdministrator: func(*state.Apply, func() error) error {
+			return fault.New(fault.Refused, "last-administrator", "none is left")
+		}})
 
 	f.refused("last-administrator")(f.EndPerson(f.ctx, "user:ada", admin))
 	f.Log.Must(t, &clusterv1.EndPerson{Subject: "user:ada", FromHost: true})
