@@ -3,12 +3,14 @@ package links_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -137,8 +139,8 @@ func serve(t *testing.T, k *table, stopped error) *links.Cutter {
 
 func TestTheHelperBoundsTheClientsOfOneRequest(t *testing.T) {
 	clients := slices.Repeat([]netip.AddrPort{netip.MustParseAddrPort("10.0.0.2:50000")}, links.MaxCut+1)
-	if _, err := serve(t, &table{}, nil).CloseClients(t.Context(), "/c.yaml", clients); !fault.HasReason(err, "helper-refused") {
-		t.Errorf("got %v, want a refusal", err)
+	if _, err := serve(t, &table{}, nil).CloseClients(t.Context(), "/c.yaml", clients); !strings.Contains(fmt.Sprint(err), strconv.Itoa(len(clients))) {
+		t.Errorf("got %v, want a refusal that counts the clients", err)
 	}
 }
 

@@ -130,7 +130,7 @@ export async function confirm(page, dialog = page.getByRole('dialog')) {
   const next = dialog.locator('[type=submit]')
   for (let step = 0; step < 8; step++) {
     await dialog.locator('[data-loading], [aria-busy=true]').first().waitFor({ state: 'detached' })
-    // A plan is bound to its resource's version, which any report of an agent may change.
+    // A plan is bound to its resource's version, which may change meanwhile.
     const outdated = dialog.getByRole('alert').filter({ hasText: 'Show the plan again' })
     if (await outdated.count()) {
       await button(dialog, 'Show the plan').click()

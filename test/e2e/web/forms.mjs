@@ -301,8 +301,9 @@ forms(
   async () => {
     // The node changes just before Save, so the page still has the old ETag. That is no conflict.
     await act(page, 'Edit the names', { Addresses: 'n4.example' })
-    await admin(`${tenant}/clusters/staging/nodes/n00004:suspend`, { reason: Reason })
-    await admin(`${tenant}/clusters/staging/nodes/n00004:resume`, { reason: Reason })
+    const node = `${tenant}/clusters/staging/nodes/n00004`
+    const { names } = await admin(node)
+    await admin(`${node}:setNames`, { ips: names.ips, dns: [...(names.dns ?? []), 'late.example'] })
     await confirm(page)
   },
   ['Renew'],
