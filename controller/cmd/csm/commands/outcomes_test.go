@@ -5,8 +5,10 @@ package commands_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuanceapi"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -86,4 +88,25 @@ func TestARefusalNamesItsFieldOrTheOperationThatComesFirst(t *testing.T) {
 
 	_, text = u.rest("tenants/default/channels", `{"id": "hook", "type": "webhook", "url": "https://hook.invalid", "token": "t"}`)
 	u.wantText(text, `"operation":"updateNotificationSettings"`)
+}
+
+func TestARunningRolloutIsAbortedByAPlanFromBeforeItsLastStep(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	nodes := u.runningRing((*resttest.Agent).Install)
+	line := startLine.FindStringSubmatch(u.prints(0, "rollout plan -c prod"))
+	u.prints(0, line[1]+" --reason test --plan "+line[2])
+
+	const abort = "rollout abort -c prod --reason test"
+	revision := func() string { return u.find(`"revision": (\d+)`, u.prints(0, "rollout list -c prod -o json")) }
+	hash, before := u.find(`plan ([0-9a-f]{16})`, u.run(u.words(abort+" --dry-run")...).err), revision()
+
+	nodes[1].Instance.Running = false
+	nodes[1].Report()
+	u.w.Pass(time.Minute)
+	u.w.RunLoop("carry on rollouts")
+	if revision() == before {
+		t.Fatal("the rollout has taken no step")
+	}
+	u.prints(0, abort+" --plan "+hash)
 }
