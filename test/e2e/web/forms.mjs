@@ -291,7 +291,7 @@ forms(
   ['Rotate the CA', { 'New authority': 'next', Pause: '1s', Reason }],
   ['Pause', { Reason }],
   ['Resume', { Reason }],
-  // The plan of a rollback changes while nodes move.
+  // The plan of a rollback changes with the phase.
   () => eventually(async () => (await admin(`${tenant}/trustDomains/staging/rotations`)).items[0].phase === 'reissued'),
   ['Roll back', { Reason }],
   () => eventually(() => row('Rolled back').count()),
@@ -301,9 +301,8 @@ forms(
   async () => {
     // The node changes just before Save, so the page still has the old ETag. That is no conflict.
     await act(page, 'Edit the names', { Addresses: 'n4.example' })
-    const node = `${tenant}/clusters/staging/nodes/n00004`
-    const { names } = await admin(node)
-    await admin(`${node}:setNames`, { ips: names.ips, dns: [...(names.dns ?? []), 'late.example'] })
+    await admin(`${tenant}/clusters/staging/nodes/n00004:suspend`, { reason: Reason })
+    await admin(`${tenant}/clusters/staging/nodes/n00004:resume`, { reason: Reason })
     await confirm(page)
   },
   ['Renew'],
@@ -311,8 +310,9 @@ forms(
     const dialog = await act(page, 'Freeze', { Reason }, 'Show the plan')
     await button(dialog, 'Freeze').waitFor()
     await typeName(dialog)
-    await admin(`${tenant}/clusters/staging/nodes/n00004:suspend`, { reason: Reason })
-    await admin(`${tenant}/clusters/staging/nodes/n00004:resume`, { reason: Reason })
+    const node = `${tenant}/clusters/staging/nodes/n00004`
+    const { names } = await admin(node)
+    await admin(`${node}:setNames`, { ips: names.ips, dns: [...(names.dns ?? []), 'late.example'] })
     await button(dialog, 'Freeze').click()
     await see(dialog, 'Something has changed since this plan was made')
     await confirm(page)
