@@ -20,7 +20,11 @@ func lock(path string) (func(), error) {
 		f.Close()
 		return nil, err
 	}
-	return func() { f.Close() }, nil
+	return func() {
+		// Closing alone would leave the lock to a child that is between fork and exec. If this fails, closing still ends it.
+		_ = unix.Flock(int(f.Fd()), unix.LOCK_UN)
+		_ = f.Close()
+	}, nil
 }
 
 // Machine returns a hash of the host's machine ID (machine-id(5)), or zero if it has none. The hash does not reveal the

@@ -56,5 +56,9 @@ func LockFolder(dir string) (unlock func(), taken bool, err error) {
 		d.Close()
 		return nil, errors.Is(err, unix.EWOULDBLOCK), err
 	}
-	return func() { d.Close() }, false, nil
+	return func() {
+		// Closing alone would leave the lock to a child that is between fork and exec. If this fails, closing still ends it.
+		_ = unix.Flock(int(d.Fd()), unix.LOCK_UN)
+		_ = d.Close()
+	}, false, nil
 }

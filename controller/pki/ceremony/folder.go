@@ -75,7 +75,7 @@ func readRecord(dir string) (*record, error) {
 	return replay(text)
 }
 
-func (f *folder) close() { _ = f.lock.Close() } // closing releases the lock
+func (f *folder) close() { _ = filelock.Release(f.lock) } // the file has no data to lose
 
 func cannotWrite(err error) error {
 	return fault.Wrap(err, fault.Unavailable, "cannot-write", "a file of the ceremony cannot be written").

@@ -16,3 +16,8 @@ func Try(f *os.File) (locked bool, err error) {
 	}
 	return err == nil, err
 }
+
+// Release ends the lock and closes the file. Closing alone would leave the lock to a child that is between fork and exec.
+func Release(f *os.File) error {
+	return errors.Join(syscall.Flock(int(f.Fd()), syscall.LOCK_UN), f.Close())
+}

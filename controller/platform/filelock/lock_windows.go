@@ -16,3 +16,6 @@ func Try(f *os.File) (locked bool, err error) {
 	}
 	return err == nil, err
 }
+
+// Release ends the lock and closes the file.
+func Release(f *os.File) error { return f.Close() }
