@@ -3417,6 +3417,10 @@ components:
         gateway:
           description: the file names a gateway, so drivers can open it as a Secure Connect Bundle
           type: boolean
+        gatewayHost:
+          examples:
+            - cql.example.com
+          type: string
         port:
           examples:
             - "9042"
@@ -8831,6 +8835,27 @@ components:
         - notAfter
         - pem
       type: object
+    IssuerRequest:
+      additionalProperties: false
+      properties:
+        createTime:
+          description: of the newest request; the answer to an earlier one can be installed too
+          format: date-time
+          type: string
+        name:
+          description: the name that the issuing CA will have
+          examples:
+            - tenants/default/authorities/corp/issuers/eu-west-1
+          type: string
+        region:
+          examples:
+            - eu-west
+          type: string
+      required:
+        - name
+        - region
+        - createTime
+      type: object
     JWKS:
       additionalProperties: false
       properties:
@@ -12978,6 +13003,34 @@ components:
         - items
         - revision
       type: object
+    PageIssuerRequest:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/IssuerRequest'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - items
+        - revision
+      type: object
     PageJob:
       additionalProperties: false
       properties:
@@ -13460,6 +13513,34 @@ components:
         items:
           items:
             $ref: '#/components/schemas/ReportSchedule'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - items
+        - revision
+      type: object
+    PageRequestableRole:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/RequestableRole'
           type:
             - array
             - "null"
@@ -15399,6 +15480,9 @@ components:
           type: string
         remedy:
           type: string
+        screenRemedy:
+          description: the remedy with the web interface's buttons in place of commands
+          type: string
         since:
           format: date-time
           type: string
@@ -16482,6 +16566,22 @@ components:
           type: string
       required:
         - region
+      type: object
+    RequestableRole:
+      additionalProperties: false
+      properties:
+        name:
+          examples:
+            - tenants/default/clusters/prod-eu/databaseRoles/shop_reader
+          type: string
+        role:
+          description: its name in Cassandra
+          examples:
+            - shop_reader
+          type: string
+      required:
+        - name
+        - role
       type: object
     Residency:
       additionalProperties: false
@@ -43166,6 +43266,46 @@ paths:
       tags:
         - inventory
       x-csm-permission: inventory:get
+  /v1/tenants/{tenant}/issuerRequests:
+    get:
+      operationId: listIssuerRequests
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageIssuerRequest'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the requests for issuing CAs whose answers are not installed yet
+      tags:
+        - authorities
+      x-csm-permission: issuer:list
   /v1/tenants/{tenant}/jobs:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -44778,6 +44918,46 @@ paths:
       tags:
         - reports
       x-csm-permission: report:list
+  /v1/tenants/{tenant}/requestableRoles:
+    get:
+      operationId: listRequestableRoles
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageRequestableRole'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the names of CSM's Cassandra roles that temporary access can name
+      tags:
+        - temporary access
+      x-csm-permission: accessRequest:create
   /v1/tenants/{tenant}/requests:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'

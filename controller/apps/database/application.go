@@ -79,7 +79,8 @@ func checkParents(cluster string, actual *roles.Ring, parents []string) error {
 			return fault.New(fault.Refused, "role-impossible", "the role %q does not exist in %s, so it has no access yet",
 				name, resource.Last(cluster)).
 				Do("an operator grants it a keyspace with `csm db grant -c %s --role '%s' --keyspace KEYSPACE -T %s`",
-					resource.Last(cluster), name, resource.Segment(cluster, "tenants"))
+					resource.Last(cluster), name, resource.Segment(cluster, "tenants")).
+				Via("createDatabaseRole", cluster)
 		}
 	}
 	return nil

@@ -161,6 +161,12 @@ func (s *Service) Roles(ctx context.Context, cluster string) ([]Role, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Role, error) { return ReadRoles(ctx, q, cluster) })
 }
 
+// SharedRoles returns the active roles in a tenant's clusters, without the logins of single bundles and people.
+func (s *Service) SharedRoles(ctx context.Context, tenant string) ([]Role, error) {
+	return s.roles(ctx, `cluster > ?1 || '/' AND cluster < ?1 || '0' AND state = ?2 AND source IN (?3, ?4)`,
+		resource.Tenant(tenant), Active, FromFile, FromAPI)
+}
+
 func (s *Service) rolesIn(ctx context.Context, cluster, phase string) ([]Role, error) {
 	return s.roles(ctx, `cluster = ? AND state = ?`, cluster, phase)
 }

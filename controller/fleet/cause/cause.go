@@ -76,8 +76,13 @@ func (c Cause) Message() string {
 }
 
 // Remedy says what an operator can do, or returns "". Its commands name the cluster, so that they work in any context.
-func (c Cause) Remedy(cluster string) string {
-	template := wrap(catalogue[c.Code].remedy, catalogue[c.Case].remedy, catalogue[c.WayOn].remedy)
+func (c Cause) Remedy(cluster string) string { return c.fillRemedy(c.remedyTemplate(), cluster) }
+
+func (c Cause) remedyTemplate() string {
+	return wrap(catalogue[c.Code].remedy, catalogue[c.Case].remedy, catalogue[c.WayOn].remedy)
+}
+
+func (c Cause) fillRemedy(template, cluster string) string {
 	return health.Qualify(cluster, strings.TrimPrefix(c.fill(template, cluster), ". "))
 }
 

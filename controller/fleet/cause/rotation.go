@@ -20,7 +20,7 @@ var (
 	RenewalRuns = define("renewal-runs", "the rollout {name} has not ended, and a cluster runs one rollout at a time",
 		"the rotation renews every node, so end that rollout: `csm rollout abort --reason ...`")
 	RotationRuns = define("rotation-runs", "{name} is under way in phase {state}{detail}",
-		"wait until it ends, or roll it back: `csm rotation rollback --reason ...`. `csm rotation explain` shows how to end its waits")
+		"wait until it ends, or roll it back: `csm rotation rollback --reason ...`; `csm rotation explain` shows how to end its waits")
 
 	Released        = define("released", "the cluster was released, so CSM changes nothing on its nodes", "")
 	NotOnboarded    = define("not-onboarded", "the cluster is not onboarded, so no agent changes a truststore that CSM did not write", "{advice}")

@@ -16,10 +16,11 @@ type Reason struct {
 	Node  string      `json:"node,omitempty"`
 	Cause cause.Cause `json:"cause,omitzero" doc:"message and remedy as codes with fields"`
 
-	// Message, Remedy and Command are empty until a reader calls Worded.
-	Message string                `json:"message"`
-	Remedy  string                `json:"remedy,omitempty"`
-	Command *health.RemedyCommand `json:"command,omitempty" doc:"the command of the remedy, if an operation carries it out"`
+	// These are empty until a reader calls Worded.
+	Message      string                `json:"message"`
+	Remedy       string                `json:"remedy,omitempty"`
+	ScreenRemedy string                `json:"screenRemedy,omitempty" doc:"the remedy with the web interface's buttons in place of commands"`
+	Command      *health.RemedyCommand `json:"command,omitempty" doc:"the command of the remedy, if an operation carries it out"`
 
 	Obstacle    string `json:"obstacle,omitempty" doc:"set when only an operator can end it: the code of the node's obstacle"`
 	NeedsPerson bool   `json:"needsPerson,omitempty" doc:"a migration's wait that never ends by itself"`
@@ -41,6 +42,7 @@ func Worded(cluster string, reasons []Reason) []Reason {
 	out := slices.Clone(reasons)
 	for i, r := range out {
 		out[i].Message, out[i].Remedy, out[i].Command = r.Cause.Message(), r.Cause.Remedy(cluster), r.Cause.Command(cluster)
+		out[i].ScreenRemedy = r.Cause.ScreenRemedy(cluster)
 	}
 	return out
 }

@@ -39,3 +39,8 @@ func (s *Reports) Measure(ctx context.Context) error {
 	s.measured = r.Now
 	return nil
 }
+
+// History returns a tenant's figures of so many days, and ends with those of this moment.
+func (s *Reports) History(ctx context.Context, tenant string, days int) ([]trend.DailyFigures, error) {
+	return s.reader(tenant).History(ctx, days)
+}

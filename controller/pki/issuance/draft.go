@@ -83,7 +83,7 @@ func (s *Issuance) checkNodesCanRenew(ctx context.Context, draft *rules.Book) er
 	if err != nil {
 		return err
 	}
-	all, _, err := s.ReplayAll(ctx, draft, ledger.Filter{OfNodes: true}, 0)
+	all, isPartial, err := s.ReplayAll(ctx, draft, ledger.Filter{OfNodes: true}, 0)
 	if err != nil {
 		return err
 	}
@@ -98,6 +98,10 @@ func (s *Issuance) checkNodesCanRenew(ctx context.Context, draft *rules.Book) er
 		if stuck++; stuck == 1 {
 			first = r
 		}
+	}
+	if stuck == 0 && isPartial {
+		return fault.New(fault.Refused, "stops-renewals", "the time ran out after %d certificates of nodes; the rules may refuse the others", len(all)).
+			Do("make the rules cheaper, or repeat it with --force")
 	}
 	if stuck == 0 {
 		return nil

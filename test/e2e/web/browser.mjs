@@ -12,6 +12,8 @@ export const origin = `https://localhost:${port}`
 
 export const desktop = { viewport: { width: 1440, height: 900 } }
 export const phone = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true }
+export const wide = { width: 1280, height: 800 }
+export const narrow = { width: 375, height: 667 }
 
 export const browser = await chromium.launch({
   executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
@@ -175,6 +177,14 @@ export async function look(page, name) {
   const folder = process.env.CSM_SCREENSHOTS
   if (folder) await page.screenshot({ path: `${folder}/${name}.png`, animations: 'disabled' })
   await checkAccessible(page)
+}
+
+/** Looks at a page in a narrow and in a wide window, and leaves it wide. */
+export async function lookTwice(page, name) {
+  for (const size of [narrow, wide]) {
+    await page.setViewportSize(size)
+    await look(page, `${name}-${size.width}`)
+  }
 }
 
 /** Saves a picture of the manual, and beside it the texts that it shows. test/harness/pictures takes them from there. */

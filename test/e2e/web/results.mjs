@@ -3,23 +3,14 @@ import assert from 'node:assert/strict'
 import { execSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { after } from 'node:test'
-import { act, browser, button, field, look, saved, scenario, see, submit, visit } from './browser.mjs'
-import { admin, createUser, issue, logIn, tenant } from './system.mjs'
+import { act, browser, button, field, look, lookTwice, narrow, saved, scenario, see, submit, visit, wide } from './browser.mjs'
+import { admin, createCompanyCAs, createUser, issue, logIn, tenant } from './system.mjs'
 
 after(() => browser.close())
 
-const wide = { width: 1280, height: 800 }
-const narrow = { width: 375, height: 667 }
 const page = await logIn(await createUser('ada', 'administrator', 'system'), { viewport: wide })
 const section = (name) => page.locator('section').filter({ has: page.getByRole('heading', { name, exact: true }) })
 const folder = process.env.CSM_TEMP
-
-async function lookTwice(name) {
-  await page.setViewportSize(narrow)
-  await look(page, `${name}-375`)
-  await page.setViewportSize(wide)
-  await look(page, `${name}-1280`)
-}
 
 scenario('a missing secret marks its field, and a missing destination offers its dialog', async () => {
   await visit(page, `/${tenant}/channels`)
@@ -29,13 +20,13 @@ scenario('a missing secret marks its field, and a missing destination offers its
   await see(dialog, 'Check “Signing secret”')
   assert.doesNotMatch(await dialog.innerText(), /--secret-file/)
   assert.ok(await field(dialog, 'Signing secret').evaluate((input) => input === document.activeElement))
-  await lookTwice('marked-field')
+  await lookTwice(page, 'marked-field')
 
   await field(dialog, 'Signing secret').fill('a'.repeat(32))
   await dialog.locator('[type=submit]').click()
   await button(dialog, 'Allow a destination').waitFor()
   assert.doesNotMatch(await dialog.innerText(), /csm notify/)
-  await lookTwice('offered-button')
+  await lookTwice(page, 'offered-button')
 
   await button(dialog, 'Allow a destination').click()
   const destinations = page.getByRole('dialog', { name: 'Edit destinations' })
@@ -47,26 +38,20 @@ scenario('a missing secret marks its field, and a missing destination offers its
 })
 
 scenario("an authority under a company's three CAs fits the page, and offers nothing that needs their keys", async () => {
-  const asCA = '-addext basicConstraints=critical,CA:TRUE -addext keyUsage=critical,keyCertSign,cRLSign'
-  const openssl = (words) => execSync(`openssl req -x509 -days 1000 ${asCA} ${words}`, { cwd: folder, stdio: 'pipe' })
-  const newKey = (name) => `-newkey ec -pkeyopt ec_paramgen_curve:P-384 -noenc -subj /CN=${name} -keyout ${name}.key -out ${name}.pem`
-  openssl(newKey('top'))
-  openssl(`${newKey('middle')} -CA top.pem -CAkey top.key`)
-
+  const company = createCompanyCAs()
   await visit(page, `/${tenant}/authorities`)
   const request = await saved(page, () => submit(page, 'Make a request', { Name: 'corp' }))
-  const answer = openssl(`-in ${request} -CA middle.pem -CAkey middle.key`)
+  const answer = company.sign(request)
   const dialog = await act(page, 'Install the answer', { Name: 'corp', Certificates: answer }, 'Install the answer')
   await see(dialog, 'Check “Certificates (PEM)”')
   assert.doesNotMatch(await dialog.innerText(), /--chain/)
   await button(dialog, 'Cancel').click()
 
-  const above = ['middle', 'top'].map((name) => readFileSync(`${folder}/${name}.pem`))
-  await submit(page, 'Install the answer', { Name: 'corp', Certificates: Buffer.concat([answer, ...above]) })
+  await submit(page, 'Install the answer', { Name: 'corp', Certificates: Buffer.concat([answer, company.chain]) })
   await visit(page, `/${tenant}/authorities/corp`)
   await see(section('Hierarchy'), 'middle')
   assert.equal(await page.getByRole('button', { name: /^(Renew|Add an issuing CA)$/ }).count(), 0)
-  await lookTwice('three-levels')
+  await lookTwice(page, 'three-levels')
 })
 
 scenario('a refusal leads to the tab that has its remedy', async () => {
@@ -97,7 +82,7 @@ scenario('an approval names the subject that it revokes, and links to it', async
 
   await page.getByRole('heading', { name: 'Revoke ledger-writer', level: 1 }).waitFor()
   await page.locator(`main a[href="/${name}"]`).waitFor()
-  await lookTwice('approval')
+  await lookTwice(page, 'approval')
 })
 
 scenario('the audit log finds an action by its title, and its export counts only whole events', async () => {
@@ -121,7 +106,7 @@ scenario('the findings say how old they are, and Back leads from a cause to all'
   await visit(page, `/${tenant}/findings`)
   await submit(page, 'Assess now')
   await see(page, 'Assessed')
-  await lookTwice('findings')
+  await lookTwice(page, 'findings')
 
   await section('By cause').getByRole('table').getByRole('link').first().click()
   await see(page, 'Findings of one cause')

@@ -1,6 +1,8 @@
 // Prepares the system as an administrator, through the harness in test/harness/browser.
+import { execSync } from 'node:child_process'
 import { createHmac } from 'node:crypto'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { act, button, field, openPage, settled } from './browser.mjs'
@@ -50,6 +52,21 @@ export async function logIn(user, options) {
 export function issue(subject, details = {}) {
   const request = { authority: 'root', serverKey: 'P-384', template: 'application', subject, ...details }
   return admin(`${tenant}/certificates:issue`, request)
+}
+
+/** Makes a company's root "top" and its intermediate "middle". sign answers the request in a file with a CA's certificate. */
+export function createCompanyCAs() {
+  const cwd = process.env.CSM_TEMP
+  const asCA = '-addext basicConstraints=critical,CA:TRUE -addext keyUsage=critical,keyCertSign,cRLSign'
+  const openssl = (words) => execSync(`openssl req -x509 -days 1000 ${asCA} ${words}`, { cwd, stdio: 'pipe' })
+  const newKey = (name) =>
+    `-newkey ec -pkeyopt ec_paramgen_curve:P-384 -noenc -subj /CN=${name} -keyout ${name}.key -out ${name}.pem`
+  openssl(newKey('top'))
+  openssl(`${newKey('middle')} -CA top.pem -CAkey top.key`)
+  return {
+    chain: Buffer.concat(['middle', 'top'].map((name) => readFileSync(`${cwd}/${name}.pem`))),
+    sign: (request) => openssl(`-in ${request} -CA middle.pem -CAkey middle.key`),
+  }
 }
 
 /** The code of RFC 6238 for a base32 secret, a number of 30 s steps from now. */

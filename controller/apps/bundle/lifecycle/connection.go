@@ -14,6 +14,7 @@ import (
 // BundleConnection says how the current file of a bundle reaches its cluster.
 type BundleConnection struct {
 	Gateway       bool     `json:"gateway" doc:"the file names a gateway, so drivers can open it as a Secure Connect Bundle"`
+	GatewayHost   string   `json:"gatewayHost,omitempty" example:"cql.example.com"`
 	ContactPoints []string `json:"contactPoints" example:"[\"10.0.0.1\"]" doc:"hosts for direct connections"`
 	Port          string   `json:"port" example:"9042"`
 }
@@ -41,7 +42,7 @@ func (s *Service) ConnectionOf(ctx context.Context, b bundle.Bundle) (*BundleCon
 		return nil, err
 	}
 
-	c := &BundleConnection{Gateway: g.Name != "", Port: addresses[0].Port}
+	c := &BundleConnection{Gateway: g.Name != "", GatewayHost: g.Host, Port: addresses[0].Port}
 	for _, a := range addresses {
 		c.ContactPoints = append(c.ContactPoints, a.Host)
 	}

@@ -3,6 +3,7 @@ package gatewayapi
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -105,7 +106,12 @@ var gatewayNotReady = health.Define(health.Kind{Type: "gateway-not-ready", Scope
 
 func (s *service) hostedConditions(ctx context.Context) (found []health.Condition, err error) {
 	for _, p := range s.proxies {
-		if err := p.Ready(); err != nil && !s.awaitsTakeOver(ctx, p.Name) {
+		err := p.Ready()
+		switch {
+		case errors.Is(err, proxy.ErrNoGateway): // no application depends on it, so its cluster needs no attention
+			found = append(found, gatewayNotReady.On(p.Name, "controller %s hosts a gateway that does not exist", s.Controller).
+				As(health.Info).Do("create it, or remove it from `gateways` in controller.yaml"))
+		case err != nil && !s.awaitsTakeOver(ctx, p.Name):
 			found = append(found, notReady(p.Name, "controller "+s.Controller+" cannot serve the gateway", err.Error()).
 				Fix("see {} and the controller's log", "csm gateway get "+p.Name).Via(health.OpenCluster))
 		}

@@ -100,6 +100,9 @@ func (p *Proxy) Follow(ctx context.Context) error {
 	return nil
 }
 
+// ErrNoGateway means that the proxy has no routes at all.
+var ErrNoGateway = errors.New("the gateway does not exist, or no controller has answered yet")
+
 // ErrNoNodeRuns means that the gateway is sound, and lacks only a running Cassandra.
 var ErrNoNodeRuns = errors.New("no node of the local data centre runs")
 
@@ -108,7 +111,7 @@ func (p *Proxy) Ready() error {
 	r, c := p.routes.Load(), p.certificate.Load()
 	switch {
 	case r.Host == "":
-		return errors.New("the gateway does not exist, or no controller has answered yet")
+		return ErrNoGateway
 	case len(r.contactPoints) == 0:
 		return errors.New("no node of the local data centre has a route")
 	case !r.contactPoints[0].Running:

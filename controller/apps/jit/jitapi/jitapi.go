@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
@@ -81,6 +82,10 @@ func (s api) routes() {
 			return s.get(ctx, jit.Name(in.Name(), in.ID))
 		})
 
+	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "listRequestableRoles", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/requestableRoles", Tags: []string{"temporary access"},
+		Summary: "List the names of CSM's Cassandra roles that temporary access can name"}), "accessRequest:create", s.listRoles)
+
 	op := operation("createAccessRequest", http.MethodPost, "", "Request temporary access; send it again once it is approved")
 	op.DefaultStatus = http.StatusCreated
 	rest.Handle(s.API, op, "accessRequest:create", s.create)
@@ -91,6 +96,22 @@ func (s api) routes() {
 		"accessRequest:revoke", s.revoke)
 	s.Dangerous(rest.Danger{Effects: []string{"the bundle stops working, also on open sessions"}, Describe: s.describeRevoke},
 		"revokeAccessRequest")
+}
+
+// RequestableRole names a role to a person who may ask for it, but may not read its grants.
+type RequestableRole struct {
+	Name string `json:"name" example:"tenants/default/clusters/prod-eu/databaseRoles/shop_reader"`
+	Role string `json:"role" example:"shop_reader" doc:"its name in Cassandra"`
+}
+
+func (s api) listRoles(ctx context.Context, in *struct {
+	rest.TenantPath
+	rest.List
+}) (*rest.PageOutput[RequestableRole], error) {
+	roles, err := s.jit.Database.SharedRoles(ctx, in.Tenant)
+	return rest.Listed(ctx, s.API, in.List, roles, err,
+		func(r database.Role) RequestableRole { return RequestableRole{Name: r.FullName, Role: r.Name} },
+		func(r database.Role) string { return r.FullName })
 }
 
 func (s api) describeRevoke(ctx context.Context, c *rest.Call, p *plan.Plan) error {

@@ -77,6 +77,23 @@ func openFindings(f trend.DailyFigures) (n int) {
 	return n
 }
 
+// History returns the figures of so many days. Today's are measured now, as they are for Posture.
+func (r Reader) History(ctx context.Context, days int) ([]trend.DailyFigures, error) {
+	measured, err := r.Measure(ctx, r.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	return r.daysUntil(ctx, *measured[r.Tenant], days)
+}
+
+func (r Reader) daysUntil(ctx context.Context, today trend.DailyFigures, days int) ([]trend.DailyFigures, error) {
+	history, err := trend.Read(ctx, r.Store, r.Tenant, r.Now.UTC().AddDate(0, 0, 1-days).Format(time.DateOnly))
+	if err != nil {
+		return nil, err
+	}
+	return append(slices.DeleteFunc(history, func(f trend.DailyFigures) bool { return f.Day >= today.Day }), today), nil
+}
+
 // Posture reports the current figures, their trend over so many days, and the worst findings.
 func (r Reader) Posture(ctx context.Context, days int) (*document.Document, error) {
 	covered := scope{}
@@ -91,11 +108,10 @@ func (r Reader) Posture(ctx context.Context, days int) (*document.Document, erro
 		return nil, err
 	}
 	today := *measured[r.Tenant]
-	history, err := trend.Read(ctx, r.Store, r.Tenant, r.Now.UTC().AddDate(0, 0, 1-days).Format(time.DateOnly))
+	history, err := r.daysUntil(ctx, today, days)
 	if err != nil {
 		return nil, err
 	}
-	history = append(slices.DeleteFunc(history, func(f trend.DailyFigures) bool { return f.Day >= today.Day }), today)
 	a, err := r.Assessment(ctx, "")
 	if err != nil {
 		return nil, err

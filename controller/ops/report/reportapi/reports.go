@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/report"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/content"
@@ -111,6 +110,6 @@ func (s *api) figures(ctx context.Context, in *struct {
 	if err := s.checkTenant(ctx, in.Tenant); err != nil {
 		return nil, err
 	}
-	days, err := trend.Read(ctx, s.reports.Store, in.Tenant, s.Clock.Now().UTC().AddDate(0, 0, 1-in.Days).Format(time.DateOnly))
-	return &rest.Body[DailyFiguresList]{Body: DailyFiguresList{append([]trend.DailyFigures{}, days...)}}, err
+	days, err := s.reports.History(ctx, in.Tenant, in.Days)
+	return &rest.Body[DailyFiguresList]{Body: DailyFiguresList{days}}, err
 }

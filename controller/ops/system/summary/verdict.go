@@ -55,6 +55,8 @@ func (s ClusterSummary) verdict(f Facts) ClusterVerdict {
 		return say("reopened", "Reopened", "bad", s.describeReopening(*reopening), reopening)
 	case s.Safety.Level == safety.NotSafe && !isBeingSecured:
 		return say("open", "Open to anyone", "bad", s.Safety.Text, unsafe)
+	case s.Safety.Level == safety.NotSafe && f.isSecuringPaused(): // a pause can last for weeks
+		return say("open", "Open to anyone", "bad", s.Safety.Text+" Securing is paused.", wait)
 	case critical != nil:
 		return say("critical", "Needs action", "bad", describe(*critical), critical)
 	case s.Safety.Level == safety.AtRisk && !isBeingSecured:

@@ -56,6 +56,10 @@ func (f Facts) IsBeingSecured() bool {
 	return slices.ContainsFunc(f.Work, func(w ClusterWork) bool { return w.Activity == Securing })
 }
 
+func (f Facts) isSecuringPaused() bool {
+	return slices.ContainsFunc(f.Work, func(w ClusterWork) bool { return w.Activity == Securing && w.State == "paused" })
+}
+
 // countUnplanned counts the nodes that have a liveness, except those that a run is restarting.
 func (f Facts) countUnplanned(liveness string) (count int) {
 	for _, n := range f.Nodes {

@@ -50,6 +50,8 @@ func (s *api) external(base string, tags []string) {
 					Actor: rest.Actor(ctx)})
 			return &pemOutput{ContentType: "application/x-pem-file", Body: certificate.EncodeRequest(der)}, err
 		})
+	rest.Handle(s.API, huma.Operation{OperationID: "listIssuerRequests", Method: http.MethodGet, Path: "/v1/tenants/{tenant}/issuerRequests",
+		Tags: tags, Summary: "List the requests for issuing CAs whose answers are not installed yet"}, "issuer:list", s.listIssuerRequests)
 	rest.Handle(s.API, huma.Operation{OperationID: "installIssuer", Method: http.MethodPost,
 		Path: base + "/{authority}:install", Tags: tags,
 		Summary: "Install the certificate that an external CA signed, with its chain; creates the authority if necessary"}, "issuer:create",
@@ -74,4 +76,13 @@ func (s *api) external(base string, tags []string) {
 			v := issuerOf(*i)
 			return &rest.One[Issuer]{ETag: v.ETag, Body: v}, nil
 		})
+}
+
+func (s *api) listIssuerRequests(ctx context.Context, in *struct {
+	rest.TenantPath
+	rest.List
+}) (*rest.PageOutput[authority.IssuerRequest], error) {
+	requests, err := s.Authorities.WaitingRequests(ctx, in.Tenant)
+	return rest.Listed(ctx, s.API, in.List, requests, err, func(r authority.IssuerRequest) authority.IssuerRequest { return r },
+		func(r authority.IssuerRequest) string { return r.Name })
 }

@@ -32,8 +32,21 @@ func caList(a *cli.App) *cobra.Command {
 		if system {
 			return cli.PrintItems(s, op.ListSystemAuthorities(), 0, authoritiesView)
 		}
-		return cli.PrintItems(s, op.ListAuthorities(s.TenantName()), 0, authoritiesView)
+		if err := cli.PrintItems(s, op.ListAuthorities(s.TenantName()), 0, authoritiesView); err != nil {
+			return err
+		}
+		sayWaitingRequests(s)
+		return nil
 	})
+}
+
+// sayWaitingRequests adds to a list that is whole without it, so a role that may not read requests gets no error.
+func sayWaitingRequests(s *cli.Session) {
+	requests, _, _, _ := cli.List(s, op.ListIssuerRequests(s.TenantName()), 0)
+	for _, r := range requests {
+		ca := resource.Segment(r.Name, "authorities")
+		s.Say("the request for %s in %s waits for its answer: csm ca install %s --chain FILE", ca, r.Region, ca)
+	}
 }
 
 func authoritiesView(s *cli.Session, items []api.Authority) ui.View {

@@ -2247,6 +2247,11 @@ func GetInventoryItem(name string) Request[api.InventoryItem] {
 	return request[api.InventoryItem]("GET", named(name, "", "tenants/{tenant}/inventory/{sha256}"), nil, nil)
 }
 
+// ListIssuerRequests: List the requests for issuing CAs whose answers are not installed yet.
+func ListIssuerRequests(name string) Request[Page[api.IssuerRequest]] {
+	return request[Page[api.IssuerRequest]]("GET", named(name, "/issuerRequests", "tenants/{tenant}"), nil, nil)
+}
+
 // ListJobs: List the jobs of a tenant; filter by kind or state.
 func ListJobs(name string) Request[Page[api.Job]] {
 	return request[Page[api.Job]]("GET", named(name, "/jobs", "tenants/{tenant}", "system"), nil, nil)
@@ -2426,6 +2431,11 @@ func PreviewReport(name string, query PreviewReportQuery) Request[api.ReportPrev
 // ListReportSources: List the sources of the report builder.
 func ListReportSources(name string) Request[api.ReportSources] {
 	return request[api.ReportSources]("GET", named(name, "/reports:sources", "tenants/{tenant}"), nil, nil)
+}
+
+// ListRequestableRoles: List the names of CSM's Cassandra roles that temporary access can name.
+func ListRequestableRoles(name string) Request[Page[api.RequestableRole]] {
+	return request[Page[api.RequestableRole]]("GET", named(name, "/requestableRoles", "tenants/{tenant}"), nil, nil)
 }
 
 // ListRequests: List requests to join that needed approval.

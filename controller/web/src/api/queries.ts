@@ -4,7 +4,7 @@ import { callUnchecked } from './client'
 import { type ItemOf, type Operation, type OperationId, type QueryOf, targetOf } from './operation'
 import { Problem } from './problem'
 
-// Data stays fresh until live.ts reports a change, so nothing polls.
+// Data stays fresh until live.ts reports a change.
 export const queryClient = new QueryClient({
   defaultOptions: {
     queries: {

@@ -1,12 +1,12 @@
 export interface Connection {
-  state: 'off' | 'connecting' | 'live' | 'lost'
+  state: 'connecting' | 'live' | 'lost'
   /** When it was lost. */
   since?: string
 }
 
 interface Options {
   /** Runs before each attempt to connect but the first. */
-  prepare: () => Promise<void>
+  prepare: () => Promise<unknown>
   open: () => WebSocket
   onChange: (name: string) => void
   /** Changes may have been missed. */

@@ -7,7 +7,6 @@ import { Time } from '@/ui/Time'
 
 export function ConnectionBadge({ connection: { state } }: { connection: Connection }) {
   const old = useOldState()
-  if (state === 'off') return null
   if (state === 'live' && old) {
     return (
       <span role="status">

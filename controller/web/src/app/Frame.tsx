@@ -4,9 +4,10 @@ import { Outlet, useLocation, useRouter } from '@tanstack/react-router'
 import { useEffect, useRef } from 'react'
 import { useLiveUpdates } from '@/api/live'
 import { useIdleLogout } from '@/session/idle'
-import { hasRole } from '@/session/permissions'
+import { eventsOf, hasRole } from '@/session/permissions'
 import { SessionGate } from '@/session/SessionGate'
 import { useUser } from '@/session/session'
+import { useTenants } from '@/session/tenants'
 import { Announcements } from '@/ui/Announcements'
 import { RestoreNotice } from '@/ui/RestoreNotice'
 import { Brand } from './Brand'
@@ -16,6 +17,7 @@ import { Menu, Tabs, WaitingBadge } from './Menu'
 import { NoRole } from './NoRole'
 import { Search } from './Search'
 import { SchemeToggle, UserMenu } from './UserMenu'
+import { useKeptFocus } from './useKeptFocus'
 
 /** What surrounds every screen: the login, the header and the menu. */
 export function Frame() {
@@ -30,8 +32,9 @@ function Shell() {
   const [menuOpen, { toggle, close }] = useDisclosure()
   const user = useUser()
   const needsRole = useLocation({ select: ({ pathname }) => !/^\/(account|manual)(\/|$)/.test(pathname) })
-  const connection = useLiveUpdates(!!user.grants?.some(({ permissions }) => permissions?.includes('event:watch')))
+  const connection = useLiveUpdates(eventsOf(user, `tenants/${useTenants().current}`), user.grants)
   useIdleLogout()
+  useKeptFocus()
   const router = useRouter()
   const main = useRef<HTMLElement>(null)
   useEffect(

@@ -26,14 +26,19 @@ async function readRequiredStep(): Promise<User['required']> {
   return reason === 'mfa-enrolment-required' ? 'enrolMfa' : undefined
 }
 
-/** The page must not keep what was read for another user, or with a role that has ended. */
-function dropForbiddenData(before: User | undefined, now: User | null) {
+/** The page must not keep what was read for another user, or with other roles. */
+function followAccess(before: User | undefined, now: User | null) {
   const data = { predicate: (query: Query) => !!query.meta?.follows && query.queryKey[0] !== queryKey[0] }
   if (now?.actor !== before?.actor) return queryClient.removeQueries(data)
-  if (!before || !now || !hasLostAccess(before, now)) return
+  if (!before || !now) return
 
-  void queryClient.resetQueries(data)
-  announce(hasRole(now) ? 'You have lost a part of your access' : 'Your last role has ended', 'warn')
+  if (hasLostAccess(before, now)) {
+    void queryClient.resetQueries(data)
+    announce(hasRole(now) ? 'You have lost a part of your access' : 'Your last role has ended', 'warn')
+  } else if (hasLostAccess(now, before) && !before.required) {
+    void queryClient.invalidateQueries(data)
+    announce('You have been given more access')
+  }
 }
 
 async function readUser(): Promise<User | null> {
@@ -44,7 +49,7 @@ async function readUser(): Promise<User | null> {
       throw error
     },
   )
-  dropForbiddenData(queryClient.getQueryData<User>(queryKey), user)
+  followAccess(queryClient.getQueryData<User>(queryKey), user)
   return user
 }
 

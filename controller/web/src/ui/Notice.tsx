@@ -77,6 +77,8 @@ export function ProblemNotice({ error, onRetry }: { error: Error; onRetry?: () =
 export interface Finding {
   message: string
   remedy?: string
+  /** Takes the place of a remedy that names commands. */
+  screenRemedy?: string
   /** With it, the remedy gets a button. */
   command?: Command
   severity?: string
@@ -90,11 +92,11 @@ export function Findings({ findings, tone = 'warn' }: { findings: Finding[] | nu
   const worstFirst = [...distinct.values()].sort((a, b) => rank(b) - rank(a))
   return (
     <FirstFew>
-      {worstFirst.map(({ message, remedy, command, severity }) => (
+      {worstFirst.map(({ message, remedy, screenRemedy = remedy, command, severity }) => (
         <Notice key={message} tone={severity ? toneOf(severity) : tone} title={<Prose text={message} />}>
-          {remedy && (
+          {screenRemedy && (
             <Text>
-              <Prose text={remedy} />
+              <Prose text={screenRemedy} />
             </Text>
           )}
           <RemedyButton command={command} />

@@ -3,7 +3,7 @@ import { useScreenName } from '@/app/location'
 import { useCan, useHolds } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { useTenants } from '@/session/tenants'
-import { ancestor, lastId, shortName, typedSubject } from '@/text/names'
+import { ancestor, isWithin, lastId, shortName, typedSubject } from '@/text/names'
 import type { Values } from './Fields'
 
 const useCurrentTenant = () => `tenants/${useTenants().current}`
@@ -50,14 +50,9 @@ export function useDatabaseRoles({ cluster }: Values) {
   const name = cluster ? `${tenant}/clusters/${cluster}` : open
   const enabled = useCan(api.listDatabaseRoles, name || undefined)
   const roles = useList(api.listDatabaseRoles, name, { whole: true, enabled }).data ?? []
-  // A developer may not list roles, and knows only those of earlier requests and of bundles.
-  const asks = useCan(api.listAccessRequests, name || undefined) && !enabled
-  const requests = useList(api.listAccessRequests, name, { whole: true, enabled: asks }).data ?? []
-  const bundles = useAll(api.listBundles).filter((bundle) => !enabled && bundle.cluster === name)
-  return [
-    ...[...roles.filter(({ login }) => !login), ...requests].map(({ role }) => role),
-    ...bundles.flatMap((bundle) => bundle.roles ?? []),
-  ]
+  // A developer may not list roles, and gets only their names.
+  const requestable = useAll(api.listRequestableRoles).filter((role) => isWithin(role.name, name))
+  return [...roles.filter(({ login }) => !login), ...requestable].map(({ role }) => role)
 }
 
 /** Users and groups. The role bindings name them to those who may not list the system's users. */
@@ -79,8 +74,12 @@ export function useProfiles() {
   return data?.profiles?.map(({ id }) => id) ?? []
 }
 
-/** The clusters that a developer, who may not list clusters, knows from gateways and bundles. */
-export const useKnownClusters = () => [
-  ...useAll(api.listGateways, `${useCurrentTenant()}/clusters/-`).map(({ name }) => lastId(ancestor(name, 'clusters'))),
-  ...useAll(api.listBundles).map(({ cluster }) => lastId(cluster)),
-]
+/** The clusters that a developer, who may not list clusters, knows from roles, gateways and bundles. */
+export function useKnownClusters() {
+  const inside = [...useAll(api.listRequestableRoles), ...useAll(api.listGateways, `${useCurrentTenant()}/clusters/-`)]
+  const names = [
+    ...inside.map(({ name }) => ancestor(name, 'clusters')),
+    ...useAll(api.listBundles).map(({ cluster }) => cluster),
+  ]
+  return [...new Set(names)].map(lastId)
+}

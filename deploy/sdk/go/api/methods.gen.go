@@ -2124,6 +2124,11 @@ func (m Methods) GetInventoryItem(ctx context.Context, tenant, sha256 string, op
 	return callJSON[InventoryItem](ctx, m, "GET", fillPath("/v1/tenants/%s/inventory/%s", tenant, sha256), nil, opts)
 }
 
+// ListIssuerRequests: List the requests for issuing CAs whose answers are not installed yet.
+func (m Methods) ListIssuerRequests(ctx context.Context, tenant string, opts ...option.Option) iter.Seq2[IssuerRequest, error] {
+	return callPages[IssuerRequest](ctx, m, "GET", fillPath("/v1/tenants/%s/issuerRequests", tenant), nil, opts)
+}
+
 // ListJobs: List the jobs of a tenant; filter by kind or state.
 func (m Methods) ListJobs(ctx context.Context, tenant string, opts ...option.Option) iter.Seq2[Job, error] {
 	return callPages[Job](ctx, m, "GET", fillPath("/v1/tenants/%s/jobs", tenant), nil, opts)
@@ -2287,6 +2292,11 @@ func (m Methods) PreviewReport(ctx context.Context, tenant string, opts ...optio
 // ListReportSources: List the sources of the report builder.
 func (m Methods) ListReportSources(ctx context.Context, tenant string, opts ...option.Option) (*ReportSources, error) {
 	return callJSON[ReportSources](ctx, m, "GET", fillPath("/v1/tenants/%s/reports:sources", tenant), nil, opts)
+}
+
+// ListRequestableRoles: List the names of CSM's Cassandra roles that temporary access can name.
+func (m Methods) ListRequestableRoles(ctx context.Context, tenant string, opts ...option.Option) iter.Seq2[RequestableRole, error] {
+	return callPages[RequestableRole](ctx, m, "GET", fillPath("/v1/tenants/%s/requestableRoles", tenant), nil, opts)
 }
 
 // ListRequests: List requests to join that needed approval.

@@ -691,6 +691,7 @@ type Bundle struct {
 type BundleConnection struct {
 	ContactPoints []string `json:"contactPoints"` // hosts for direct connections
 	Gateway       bool     `json:"gateway"`       // the file names a gateway, so drivers can open it as a Secure Connect Bundle
+	GatewayHost   string   `json:"gatewayHost,omitzero"`
 	Port          string   `json:"port"`
 }
 
@@ -2144,6 +2145,12 @@ type Issuer struct {
 	Warnings    []string  `json:"warnings,omitzero"`    // only in the answer that creates it
 }
 
+type IssuerRequest struct {
+	CreateTime time.Time `json:"createTime"` // of the newest request; the answer to an earlier one can be installed too
+	Name       string    `json:"name"`       // the name that the issuing CA will have
+	Region     string    `json:"region"`
+}
+
 type JWKS struct {
 	Keys []json.RawMessage `json:"keys"`
 }
@@ -3295,17 +3302,18 @@ type Readiness struct {
 }
 
 type Reason struct {
-	Cause       *Cause         `json:"cause,omitzero"` // message and remedy as codes with fields
-	Code        string         `json:"code"`
-	Command     *RemedyCommand `json:"command,omitzero"` // the command of the remedy, if an operation carries it out
-	Except      string         `json:"except,omitzero"`  // the exception that ends this wait; unseen stands for an unknown number of clients
-	Message     string         `json:"message"`
-	NeedsPerson bool           `json:"needsPerson,omitzero"` // a migration's wait that never ends by itself
-	Node        string         `json:"node,omitzero"`
-	Obstacle    string         `json:"obstacle,omitzero"` // set when only an operator can end it: the code of the node's obstacle
-	Remedy      string         `json:"remedy,omitzero"`
-	Since       time.Time      `json:"since,omitzero"`
-	Until       time.Time      `json:"until,omitzero"`
+	Cause        *Cause         `json:"cause,omitzero"` // message and remedy as codes with fields
+	Code         string         `json:"code"`
+	Command      *RemedyCommand `json:"command,omitzero"` // the command of the remedy, if an operation carries it out
+	Except       string         `json:"except,omitzero"`  // the exception that ends this wait; unseen stands for an unknown number of clients
+	Message      string         `json:"message"`
+	NeedsPerson  bool           `json:"needsPerson,omitzero"` // a migration's wait that never ends by itself
+	Node         string         `json:"node,omitzero"`
+	Obstacle     string         `json:"obstacle,omitzero"` // set when only an operator can end it: the code of the node's obstacle
+	Remedy       string         `json:"remedy,omitzero"`
+	ScreenRemedy string         `json:"screenRemedy,omitzero"` // the remedy with the web interface's buttons in place of commands
+	Since        time.Time      `json:"since,omitzero"`
+	Until        time.Time      `json:"until,omitzero"`
 }
 
 type ReasonBody struct {
@@ -3607,6 +3615,11 @@ type RequestIssuerRequest struct {
 	KeyProtection *string `json:"keyProtection,omitzero"` // hsm, vault: the key never leaves an HSM, or Vault, and the authority accepts no other key; default any. An authority that exists keeps its own. (known values: hsm, vault, any)
 	Region        string  `json:"region"`
 	Signatures    *string `json:"signatures,omitzero"` // hybrid: the request names a post-quantum key in the extension 2.5.29.72, which the external CA must copy; default that of the root, or classical (known values: hybrid, classical)
+}
+
+type RequestableRole struct {
+	Name string `json:"name"`
+	Role string `json:"role"` // its name in Cassandra
 }
 
 type Residency struct {

@@ -10,8 +10,9 @@ import { namesOf, titleOf } from '@/features/certificates/describe'
 import { Revoke, RevokeAll } from '@/features/certificates/Revoke'
 import { useCan, useHolds } from '@/session/permissions'
 import { filterValue } from '@/text/format'
-import { actorName, lastId } from '@/text/names'
+import { lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { Facts } from '@/ui/Facts'
@@ -88,7 +89,7 @@ export default function ApplicationScreen() {
               <Facts
                 facts={{
                   Names: namesOf(application).map((name) => <div key={name}>{name}</div>),
-                  Owners: application.owners?.map(actorName).join(', ') || 'None',
+                  Owners: application.owners?.length ? <Actor actor={application.owners} /> : 'None',
                   Authority: application.authority ? lastId(application.authority) : 'Any',
                   'Self-renewal': application.selfRenewal ? 'Allowed' : 'Not allowed',
                   'Names of nodes': application.allowNodeNames ? 'Allowed' : 'Refused',

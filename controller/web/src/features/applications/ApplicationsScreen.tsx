@@ -3,7 +3,8 @@ import { api, type Schemas, useList } from '@/api'
 import { useTenant } from '@/app/location'
 import { BundleStatus } from '@/features/bundles/BundleTable'
 import { useCan, useHolds } from '@/session/permissions'
-import { actorName, lastId } from '@/text/names'
+import { lastId } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { NameLink } from '@/ui/NameLink'
@@ -16,7 +17,7 @@ import { standingOf } from './standing'
 type Application = Schemas['Application']
 
 const namesCell = ({ dns, ips }: Application) => [...(dns ?? []), ...(ips ?? [])].join(', ') || null
-const ownersCell = ({ owners }: Application) => owners?.map(actorName).join(', ')
+const ownersCell = ({ owners }: Application) => <Actor actor={owners} />
 
 export default function ApplicationsScreen() {
   const tenant = useTenant()

@@ -7,6 +7,7 @@ import { splitList } from '@/text/format'
 import { ancestor, isWithin, lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { announce } from '@/ui/Announcements'
+import { useDatabaseRoles } from '@/ui/pick'
 import { withoutGrant } from './grants'
 
 async function rolesOf(cluster: string) {
@@ -56,7 +57,7 @@ export function useGrantableClusters(tenant: string) {
 }
 
 /** Gives a role access to a keyspace, as `csm db grant` does. `within` is the full name of a tenant or a cluster. */
-export function GrantAccess({ role: id, within }: { role: string; within: string }) {
+export function GrantAccess({ role: fixed, within }: { role?: string; within: string }) {
   const tenant = ancestor(within, 'tenants')
   const clusters = useGrantableClusters(tenant).filter((name) => isWithin(name, within))
   if (!clusters[0]) return null
@@ -67,23 +68,24 @@ export function GrantAccess({ role: id, within }: { role: string; within: string
       name={clusters[0]}
       label="Grant access"
       small
-      title={`Give ${id} access to a keyspace`}
-      description={`The database role ${id} gets these permissions, and so do its bundles. CSM creates that role if it is new.`}
+      title={`Give ${fixed ?? 'a role'} access to a keyspace`}
+      description="The database role gets these permissions, and so do its bundles. CSM creates that role if it is new."
       fields={[
         { key: 'cluster', label: 'Cluster', choices: clusters.map(lastId), required: true },
+        { key: 'id', label: 'Role', pick: useDatabaseRoles, required: true, when: () => !fixed },
         { key: 'keyspace', label: 'Keyspace', placeholder: '* for all', required: true, half: true },
         { key: 'table', label: 'Table', placeholder: 'All', half: true },
         { key: 'permissions', label: 'Permissions', initial: 'SELECT, MODIFY', required: true },
       ]}
       doneText=""
-      run={async ({ cluster, keyspace = '', table, permissions }) => {
+      run={async ({ cluster, id = fixed ?? '', keyspace = '', table, permissions }) => {
         const grant = { keyspace, table: table || undefined, permissions: splitList(permissions) }
         const role = await addGrants(`${tenant}/clusters/${cluster}`, id, [grant])
         if (role.state === 'active') announce(`Granted ${id} access to ${keyspace}`)
         else announce(`The role ${id} is still ${role.state}: ${role.problem ?? 'the cluster is slow'}`, 'warn')
         return role
       }}
-      command={({ cluster, keyspace, table, permissions }) => [
+      command={({ cluster, id = fixed, keyspace, table, permissions }) => [
         'db',
         'grant',
         ['-c', cluster],

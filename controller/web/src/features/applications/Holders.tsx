@@ -1,7 +1,8 @@
 import { RefreshCw } from 'lucide-react'
 import { api, useList } from '@/api'
-import { actorName, lastId } from '@/text/names'
+import { lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { NameLink } from '@/ui/NameLink'
@@ -30,7 +31,7 @@ export function Holders({ application }: { application: string }) {
           Certificate: ({ certificate }) => <NameLink name={certificate}>{lastId(certificate).slice(0, 12)}</NameLink>,
           Expires: ({ expireTime }) => <Time value={expireTime} />,
           'Last contact': ({ contactTime }) => <Time value={contactTime} />,
-          Requester: ({ requester }) => actorName(requester),
+          Requester: ({ requester }) => <Actor actor={requester} />,
           '': ({ name, location }) => (
             <Action
               operation={api.deleteHolder}

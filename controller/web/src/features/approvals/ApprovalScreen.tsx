@@ -5,6 +5,7 @@ import { useUser } from '@/session/session'
 import { label } from '@/text/format'
 import { actorName, ancestor, lastId } from '@/text/names'
 import { Action, optionalReasonField, reasonField } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { Effects } from '@/ui/Effects'
 import { Facts } from '@/ui/Facts'
@@ -117,7 +118,9 @@ function Progress({ approval }: { approval: Approval }) {
   return (
     <Timeline label="Progress">
       <TimelineItem tone="ok">
-        <Text fw={550}>Requested by {actorName(requester)}</Text>
+        <Text fw={550}>
+          Requested by <Actor actor={requester} />
+        </Text>
         <Text>{approval.reason}</Text>
         <Note>
           <Time value={approval.createTime} />
@@ -125,13 +128,15 @@ function Progress({ approval }: { approval: Approval }) {
       </TimelineItem>
       {firstApprover && (
         <TimelineItem tone="ok">
-          <Text fw={550}>Approved by {actorName(firstApprover)}</Text>
+          <Text fw={550}>
+            Approved by <Actor actor={firstApprover} />
+          </Text>
         </TimelineItem>
       )}
       {decider && (
         <TimelineItem tone={granted ? 'ok' : 'bad'}>
           <Text fw={550}>
-            {granted ? 'Approved' : label(state)} by {actorName(decider)}
+            {granted ? 'Approved' : label(state)} by <Actor actor={decider} />
           </Text>
           <Text>{approval.decisionReason}</Text>
           <Note>

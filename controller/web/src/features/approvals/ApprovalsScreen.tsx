@@ -4,8 +4,8 @@ import { useFilters, useTenant } from '@/app/location'
 import { useHolds } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { filterValue } from '@/text/format'
-import { actorName } from '@/text/names'
 import { reasonField } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { BulkAction } from '@/ui/BulkAction'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
@@ -42,9 +42,9 @@ export default function ApprovalsScreen() {
               </>
             ),
             State: (approval) => <ApprovalStatus approval={approval} />,
-            Requester: ({ requester }) => actorName(requester),
+            Requester: ({ requester }) => <Actor actor={requester} />,
             Asked: ({ createTime }) => <Time value={createTime} />,
-            'Decided by': ({ decider }) => decider && actorName(decider),
+            'Decided by': ({ decider }) => <Actor actor={decider} />,
           }}
         />
       </Section>

@@ -7,6 +7,7 @@ import { type Filters, useFilters, useTenant } from '@/app/location'
 import { useCan } from '@/session/permissions'
 import { count, exactTime, filterValue, label } from '@/text/format'
 import { actorName, shortName } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { ChoiceFilter, SearchFilter, TimeFilter } from '@/ui/FilterBar'
@@ -115,7 +116,7 @@ export default function AuditScreen() {
             Result: ({ result }) => <Status state={result}>{result === 'ok' ? 'OK' : undefined}</Status>,
             Actor: ({ actor, onBehalfOf }) => (
               <>
-                {actorName(onBehalfOf ?? actor)}
+                <Actor actor={onBehalfOf ?? actor} />
                 {onBehalfOf && <Note>{actorName(actor)}</Note>}
               </>
             ),

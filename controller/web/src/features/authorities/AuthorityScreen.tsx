@@ -1,11 +1,11 @@
-import { Button } from '@mantine/core'
+import { Button, Group } from '@mantine/core'
 import { Link } from '@tanstack/react-router'
 import { Download } from 'lucide-react'
 import { api, download, type Schemas, useRead } from '@/api'
 import { useScreenName, useTenant } from '@/app/location'
 import { label } from '@/text/format'
 import { commonName, lastId, shortName } from '@/text/names'
-import { Action, optionalReasonField } from '@/ui/Action'
+import { Action, optionalReasonField, reasonField } from '@/ui/Action'
 import { DataTable } from '@/ui/DataTable'
 import { saveFile } from '@/ui/download'
 import { Loaded } from '@/ui/Loaded'
@@ -115,25 +115,42 @@ function Issuers({ issuers }: { issuers: Schemas['Issuer'][] }) {
         ),
         'SHA-256': ({ sha256 }) => <code>{sha256}</code>,
         Expires: ({ notAfter }) => <Time value={notAfter} exact />,
-        '': ({ name, kind, state, parent }) => (
-          <Action
-            operation={api.renewIssuer}
-            name={name}
-            label="Renew"
-            small
-            hidden={
-              kind !== 'issuing' ||
-              state !== 'active' ||
-              !issuers.some((above) => above.name === parent && canSignCAs(above))
-            }
-            title={`Renew ${shortName(name)}`}
-            description="The issuing CA gets a new certificate. Those that it has issued stay valid."
-            fields={[optionalReasonField]}
-            body={({ reason }) => ({ reason })}
-            command={({ reason }) => ['ca', 'renew', shortName(name), ['--reason', reason]]}
-          />
-        ),
+        '': (issuer) => <IssuerActions issuer={issuer} parent={issuers.find(({ name }) => name === issuer.parent)} />,
       }}
     />
+  )
+}
+
+function IssuerActions({ issuer, parent }: { issuer: Schemas['Issuer']; parent?: Schemas['Issuer'] }) {
+  const { name, kind, state, vaultParent } = issuer
+  const signs = kind === 'issuing' && state === 'active'
+  const canBeRenewed = !!vaultParent || (!!parent && canSignCAs(parent))
+  return (
+    <Group gap="xs" justify="end" wrap="nowrap">
+      <Action
+        operation={api.renewIssuer}
+        name={name}
+        label="Renew"
+        small
+        hidden={!signs || !canBeRenewed}
+        title={`Renew ${shortName(name)}`}
+        description="The issuing CA gets a new certificate. Those that it has issued stay valid."
+        fields={[optionalReasonField]}
+        body={({ reason }) => ({ reason })}
+        command={({ reason }) => ['ca', 'renew', shortName(name), ['--reason', reason]]}
+      />
+      <Action
+        operation={api.retireIssuer}
+        name={name}
+        label="Retire"
+        small
+        danger
+        hidden={!signs}
+        title={`Retire ${shortName(name)}`}
+        fields={[reasonField]}
+        body={({ reason = '' }) => ({ reason })}
+        command={({ reason }) => ['ca', 'retire', shortName(name), ['--reason', reason]]}
+      />
+    </Group>
   )
 }

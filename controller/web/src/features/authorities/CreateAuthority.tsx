@@ -1,19 +1,16 @@
-import { Text } from '@mantine/core'
 import { Plus, Upload } from 'lucide-react'
-import { api, download, useRead } from '@/api'
+import { api, useRead } from '@/api'
 import { useCan } from '@/session/permissions'
 import { splitList } from '@/text/format'
 import { ancestor, lastId } from '@/text/names'
 import { onlyCertificates, pemBlocks } from '@/text/pem'
 import { Action, optionalReasonField } from '@/ui/Action'
 import { announce } from '@/ui/Announcements'
-import { saveFile } from '@/ui/download'
-import type { Field, Values } from '@/ui/Fields'
-import { Section } from '@/ui/Page'
+import type { Field } from '@/ui/Fields'
 import { useRegions } from '@/ui/pick'
 
-const nameField: Field = { key: 'id', label: 'Name', placeholder: 'main', required: true, half: true }
-const chainField: Field = {
+export const nameField: Field = { key: 'id', label: 'Name', placeholder: 'main', required: true, half: true }
+export const chainField: Field = {
   key: 'chain',
   label: 'Certificates (PEM)',
   type: 'file',
@@ -29,7 +26,7 @@ function useTenantRegions(tenant: string): string[] {
   return bound?.length ? bound : all
 }
 
-function useRegionField(tenant: string): Field {
+export function useRegionField(tenant: string): Field {
   const regions = useTenantRegions(tenant)
   return {
     key: 'region',
@@ -41,7 +38,7 @@ function useRegionField(tenant: string): Field {
   }
 }
 
-function showWarnings({ warnings }: { warnings?: string[] | null }) {
+export function showWarnings({ warnings }: { warnings?: string[] | null }) {
   for (const warning of warnings ?? []) announce(warning, 'warn')
 }
 
@@ -145,52 +142,6 @@ export function ImportAuthority({ tenant }: { tenant: string }) {
       ]}
       onDone={showWarnings}
     />
-  )
-}
-
-/** The two steps to an issuing CA under a root whose key stays outside CSM. */
-export function ExternalRoot({ tenant }: { tenant: string }) {
-  const region = useRegionField(tenant)
-  const nameOf = ({ id }: Values) => `${tenant}/authorities/${id}`
-  if (!useCan(api.requestIssuer, tenant)) return null
-  return (
-    <Section
-      title="Under your company’s root"
-      actions={
-        <>
-          <Action
-            operation={api.requestIssuer}
-            name={tenant}
-            label="Make a request"
-            small
-            fields={[nameField, region]}
-            doneText="Saved the signing request"
-            run={async (values) =>
-              saveFile(
-                `${values.id}.csr`,
-                await download(api.requestIssuer, nameOf(values), { body: { region: values.region ?? '' } }),
-              )
-            }
-            command={({ id = 'NAME', region }) => ['ca', 'csr', id, ['--region', region]]}
-          />
-          <Action
-            operation={api.installIssuer}
-            name={tenant}
-            nameOf={nameOf}
-            label="Install the answer"
-            small
-            fields={[{ ...nameField, description: 'As in the request' }, chainField]}
-            body={({ chain }) => ({ chain: onlyCertificates(chain) })}
-            command={({ id = 'NAME' }) => ['ca', 'install', id, ['--chain', 'chain.pem']]}
-            onDone={showWarnings}
-          />
-        </>
-      }
-    >
-      <Text c="dimmed">
-        CSM makes the key of an issuing CA. Have your root sign the request, then install the certificate.
-      </Text>
-    </Section>
   )
 }
 

@@ -2,7 +2,8 @@ import { Tabs } from '@mantine/core'
 import { api, useRead } from '@/api'
 import { useScreenName, useTenant } from '@/app/location'
 import { SelfRenewal } from '@/features/applications/SelfRenewal'
-import { actorName, lastId } from '@/text/names'
+import { lastId } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { DataTable } from '@/ui/DataTable'
 import { Facts } from '@/ui/Facts'
@@ -57,7 +58,7 @@ export default function BundleScreen() {
                 facts={{
                   Application: bundle.application ? <NameLink name={bundle.application} /> : purposeOf(bundle),
                   Cluster: lastId(bundle.cluster),
-                  Owner: actorName(bundle.owner),
+                  Owner: <Actor actor={bundle.owner} />,
                   'Database roles': bundle.roles?.join(', '),
                   Login: logins[bundle.login],
                   JMX: bundle.jmx ? 'Full control of the nodes' : 'No login',

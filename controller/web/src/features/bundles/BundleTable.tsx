@@ -2,7 +2,8 @@ import { Package } from 'lucide-react'
 import { api, useList } from '@/api'
 import { useTenant } from '@/app/location'
 import { useHolds } from '@/session/permissions'
-import { actorName, lastId } from '@/text/names'
+import { lastId } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { NameLink } from '@/ui/NameLink'
@@ -55,7 +56,7 @@ export function BundleTable({ application }: { application?: string }) {
         State: ({ state, renewalDue, noAccess }) => (
           <BundleStatus state={state} renewalDue={renewalDue} noAccess={noAccess} />
         ),
-        Owner: ({ owner }) => actorName(owner),
+        Owner: ({ owner }) => <Actor actor={owner} />,
         Expires: ({ expireTime }) => <Time value={expireTime} />,
         'Last use': ({ lastUseTime }) => <LastUse value={lastUseTime} />,
       }}

@@ -8,7 +8,9 @@ const drivers = { Python: 'python', Java: 'java', Go: 'go', Node: 'node', 'C#': 
 export function snippetsOf(file: string, connection: Schemas['BundleConnection']): [string, string][] {
   const hosts = (connection.contactPoints ?? []).map((host) => JSON.stringify(host)).join(', ')
   return Object.entries(drivers).map(([driver, id]) => {
-    const text = (connection.gateway && code[`./code/gateway/${id}.txt`]) || code[`./code/direct/${id}.txt`] || ''
+    // Node's driver asks DNS for the gateway's name, and ignores the hosts file.
+    const findsGateway = connection.gateway && !(id === 'node' && connection.gatewayHost === 'localhost')
+    const text = (findsGateway && code[`./code/gateway/${id}.txt`]) || code[`./code/direct/${id}.txt`] || ''
     return [driver, text.replace('$FILE', file).replace('$HOSTS', hosts).replace('$PORT', connection.port).trimEnd()]
   })
 }

@@ -2,7 +2,8 @@ import { Text } from '@mantine/core'
 import { api, useRead } from '@/api'
 import { useScreenName, useTenant } from '@/app/location'
 import { label } from '@/text/format'
-import { actorName, ancestor, commonName, lastId } from '@/text/names'
+import { ancestor, commonName, lastId } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { Facts } from '@/ui/Facts'
 import { Loaded } from '@/ui/Loaded'
 import { NameLink } from '@/ui/NameLink'
@@ -94,7 +95,7 @@ function Details({ certificate }: { certificate: Certificate }) {
           Authority: lastId(ancestor(certificate.issuer, 'authorities')),
           Template: templateVersion ? `${template}, version ${templateVersion}` : template,
           Policies: policies?.join(', '),
-          'Requested by': actorName(certificate.actor),
+          'Requested by': <Actor actor={certificate.actor} />,
           Serial: <code>{certificate.serial}</code>,
           'SHA-256': <code>{certificate.uid}</code>,
         }}

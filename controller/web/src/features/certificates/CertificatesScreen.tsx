@@ -5,7 +5,8 @@ import { type Filters, useFilters, useTenant } from '@/app/location'
 import { ImportCertificates, Inventory } from '@/features/discovery/Inventory'
 import { useHolds } from '@/session/permissions'
 import { filterValue } from '@/text/format'
-import { actorName, lastId, shortName } from '@/text/names'
+import { lastId, shortName } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { ChoiceFilter, SearchFilter } from '@/ui/FilterBar'
@@ -109,7 +110,7 @@ function Issued({ tenant }: { tenant: string }) {
           State: ({ state }) => <Status state={state} />,
           Owner: (certificate) => {
             const owner = certificate.node || certificate.application
-            return owner ? <NameLink name={owner} /> : actorName(certificate.actor)
+            return owner ? <NameLink name={owner} /> : <Actor actor={certificate.actor} />
           },
           Issuer: ({ issuer }) => shortName(issuer),
           Issued: ({ createTime }) => <Time value={createTime} />,

@@ -2,7 +2,8 @@ import { Text } from '@mantine/core'
 import { api, useRead } from '@/api'
 import { eventTitle } from '@/features/audit/title'
 import { useHolds } from '@/session/permissions'
-import { actorName, ancestor } from '@/text/names'
+import { ancestor } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { Loaded } from '@/ui/Loaded'
 import { Note, Section } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
@@ -28,7 +29,7 @@ export function Custody({ certificate: { name } }: { certificate: Certificate })
                   <Prose text={message || eventTitle({ action, result })} />
                 </Text>
                 <Note>
-                  {actorName(actor)}, <Time value={time} />
+                  <Actor actor={actor} />, <Time value={time} />
                 </Note>
               </TimelineItem>
             ))}

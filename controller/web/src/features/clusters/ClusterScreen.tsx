@@ -6,6 +6,7 @@ import { Protection } from '@/features/migrations/Protection'
 import { LateNames, SecureNext } from '@/features/onboarding/Adopt'
 import { ClusterGuide } from '@/features/onboarding/ClusterGuide'
 import { JoinRequests } from '@/features/onboarding/JoinRequests'
+import { OpenTokens } from '@/features/onboarding/OpenTokens'
 import { needsSetup, servesForeign } from '@/features/onboarding/stage'
 import { causesOf, kindOf } from '@/features/overview/causes'
 import { useSummaries } from '@/features/overview/diagnosis'
@@ -132,6 +133,7 @@ export default function ClusterScreen() {
       <NextSteps causes={causes.filter((cause) => cause !== leading)} />
       {protectionsLead && protections}
       {(cluster || !query.error) && <Nodes cluster={name} nodes={nodes} />}
+      <OpenTokens cluster={name} />
       {!protectionsLead && protections}
       {cluster && !!members?.length && <Gateways cluster={name} />}
       <History changes={[...rollouts, ...rotations, ...migrations].filter(({ state }) => ended.includes(state))} />

@@ -3,8 +3,9 @@ import { Snowflake } from 'lucide-react'
 import type { ReactNode } from 'react'
 import { api, type Schemas, useRead } from '@/api'
 import { useHolds } from '@/session/permissions'
-import { actorName, lastId, shortName } from '@/text/names'
+import { lastId, shortName } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { Notice } from '@/ui/Notice'
 import { Note } from '@/ui/Page'
 import { RemedyButton } from '@/ui/remedy/RemedyButton'
@@ -54,7 +55,7 @@ export function FreezeNotice({ freeze, children }: { freeze: Freeze | undefined;
   return (
     <Notice tone="warn" title={`Frozen: ${freeze.reason}`}>
       <Note>
-        {actorName(freeze.actor)} froze {shortName(freeze.scope)} <Time value={freeze.since} />. {freeze.alarm}
+        <Actor actor={freeze.actor} /> froze {shortName(freeze.scope)} <Time value={freeze.since} />. {freeze.alarm}
       </Note>
       {children ?? (operation && <RemedyButton command={{ operation, resource: freeze.scope }} />)}
     </Notice>

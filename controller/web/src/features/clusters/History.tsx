@@ -1,4 +1,4 @@
-import { actorName } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { DataTable } from '@/ui/DataTable'
 import { Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
@@ -18,7 +18,7 @@ export function History({ changes }: { changes: Change[] }) {
           Change: titleOf,
           Result: (change) => <Status state={change.state} />,
           Reason: (change) => change.reason,
-          'Started by': (change) => actorName(change.creator),
+          'Started by': (change) => <Actor actor={change.creator} />,
           Ended: (change) => <Time value={change.endTime} />,
         }}
       />

@@ -1,7 +1,8 @@
 import { Stack } from '@mantine/core'
 import { api, type Schemas } from '@/api'
-import { actorName, ancestor, lastId } from '@/text/names'
+import { ancestor, lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { Findings } from '@/ui/Notice'
 import { Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
@@ -70,7 +71,7 @@ export function RolloutProgress({ rollout, controls }: { rollout: Rollout; contr
       title="Rollout"
       description={
         <>
-          {rollout.reason} · started by {actorName(rollout.creator)} <Time value={rollout.createTime} />
+          {rollout.reason} · started by <Actor actor={rollout.creator} /> <Time value={rollout.createTime} />
         </>
       }
       actions={

@@ -2,14 +2,16 @@ import { Stack, Text } from '@mantine/core'
 import { api, call, type Schemas, useRead } from '@/api'
 import { useCan } from '@/session/permissions'
 import { count, splitList } from '@/text/format'
-import { actorName, lastId } from '@/text/names'
+import { lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { Findings } from '@/ui/Notice'
 import { Section } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { ClientsAtRisk, exceptField } from './ClientsAtRisk'
+import { hasCause } from './changes'
 import { splitReasons } from './clients'
 import { type Step, Steps } from './Steps'
 
@@ -51,6 +53,8 @@ export function RotationProgress({ rotation: listed }: { rotation: Rotation }) {
   const { state, phase } = rotation
   const { clients, others } = splitReasons(rotation.reasons)
   const stopped = state === 'paused' || state === 'halted'
+  const needsResume =
+    stopped || hasCause(rotation.reasons, 'closing-failed') || (phase !== 'reissued' && clients.length > 0)
   const reversible = ['distribute', 'reissue', 'reissued'].includes(phase)
   return (
     <Section
@@ -63,18 +67,14 @@ export function RotationProgress({ rotation: listed }: { rotation: Rotation }) {
       }
       description={
         <>
-          {rotation.reason} · started by {actorName(rotation.creator)} <Time value={rotation.createTime} />
+          {rotation.reason} · started by <Actor actor={rotation.creator} /> <Time value={rotation.createTime} />
         </>
       }
       actions={
         <>
           <Status state={state} />
           <Control rotation={rotation} verb="pause" hidden={stopped} />
-          <Control
-            rotation={rotation}
-            verb="resume"
-            hidden={!stopped && (phase === 'reissued' || clients.length === 0)}
-          />
+          <Control rotation={rotation} verb="resume" hidden={!needsResume} />
           <Control rotation={rotation} verb="rollback" hidden={!reversible} />
           <Retire rotation={rotation} />
         </>

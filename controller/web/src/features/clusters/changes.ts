@@ -38,3 +38,8 @@ export function newestOf(changes: Change[]): Change[] {
     .toSorted((a, b) => Date.parse(b.createTime) - Date.parse(a.createTime))
     .slice(0, 10)
 }
+
+/** Whether a change waits for one of these entries in the controller's catalogue of causes. */
+export function hasCause(reasons: Schemas['Reason'][] | null | undefined, ...codes: string[]): boolean {
+  return !!reasons?.some(({ cause }) => codes.some((code) => [cause?.code, cause?.case, cause?.wayOn].includes(code)))
+}

@@ -5,8 +5,9 @@ import { api, type Schemas, useList, useRead } from '@/api'
 import { useFilters, useTenant } from '@/app/location'
 import { useHolds } from '@/session/permissions'
 import { capitalize } from '@/text/format'
-import { actorName, lastId, shortName } from '@/text/names'
+import { lastId, shortName } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { type Columns, DataTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { ChoiceFilter } from '@/ui/FilterBar'
@@ -178,7 +179,7 @@ function Remediations({ tenant }: { tenant: string }) {
               <Detail text={detail} />
             </div>
           ),
-          'Started by': ({ actor }) => actorName(actor),
+          'Started by': ({ actor }) => <Actor actor={actor} />,
           Started: ({ startTime }) => <Time value={startTime} />,
         }}
       />

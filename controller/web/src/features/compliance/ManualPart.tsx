@@ -1,8 +1,8 @@
 import { Group, Stack, Text } from '@mantine/core'
 import { api, type Schemas } from '@/api'
 import { useTenant } from '@/app/location'
-import { actorName } from '@/text/names'
 import { Action } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { Note } from '@/ui/Page'
 import { Time } from '@/ui/Time'
 
@@ -22,7 +22,7 @@ export function ManualPart({
         <div>
           {attestation.evidence}
           <Note>
-            Attested by {actorName(attestation.actor)} <Time value={attestation.attestTime} />; expiry:{' '}
+            Attested by <Actor actor={attestation.actor} /> <Time value={attestation.attestTime} />; expiry:{' '}
             <Time value={attestation.expireTime} />
           </Note>
         </div>

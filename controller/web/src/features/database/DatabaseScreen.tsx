@@ -1,6 +1,7 @@
 import { Group, Text } from '@mantine/core'
 import { Database } from 'lucide-react'
 import { api, Problem, type Schemas, useList, useRead } from '@/api'
+import { GrantAccess } from '@/features/applications/GrantAccess'
 import { label } from '@/text/format'
 import { Action } from '@/ui/Action'
 import { CodeBlock } from '@/ui/CodeBlock'
@@ -62,13 +63,13 @@ function Connected({ database }: { database: Schemas['Database'] }) {
           ))}
         </Section>
       )}
-      <Section title="Roles that CSM owns">
+      <Section title="Roles that CSM owns" actions={<GrantAccess within={cluster.name} />}>
         <ListTable
           label="Roles"
           values={{ State: ({ state, problem }) => [state, problem] }}
           list={roles}
           columns={columns}
-          empty={<Empty icon={Database} title="No roles" hint="Apply a roles file to create some." />}
+          empty={<Empty icon={Database} title="No roles" hint="Grant access to a keyspace, or apply a roles file." />}
         />
       </Section>
       <Usage />

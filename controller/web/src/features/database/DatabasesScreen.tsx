@@ -1,4 +1,4 @@
-import { Stack, TextInput } from '@mantine/core'
+import { Autocomplete, Stack } from '@mantine/core'
 import { Database } from 'lucide-react'
 import { api, useList } from '@/api'
 import { useFilters, useTenant } from '@/app/location'
@@ -8,6 +8,7 @@ import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { NameLink } from '@/ui/NameLink'
 import { Page, Section } from '@/ui/Page'
+import { useKnownClusters } from '@/ui/pick'
 import { ClusterLinks } from './cluster'
 
 export default function DatabasesScreen() {
@@ -15,6 +16,7 @@ export default function DatabasesScreen() {
   const listsClusters = useHolds(tenant)(api.listClusters)
   const seesAccess = useHolds(tenant)(api.getClusterAccess)
   const clusters = useList(api.listClusters, tenant, { enabled: listsClusters })
+  const known = useKnownClusters()
   const [{ cluster = '' }, setFilters] = useFilters()
   return (
     <Page
@@ -32,11 +34,12 @@ export default function DatabasesScreen() {
           />
         ) : (
           <Stack maw={420}>
-            <TextInput
+            <Autocomplete
               label="Cluster"
               description="The name of the cluster, such as prod-eu"
+              data={known}
               value={cluster}
-              onChange={({ target }) => setFilters({ cluster: target.value.trim() })}
+              onChange={(text) => setFilters({ cluster: text.trim() })}
             />
             {cluster && <ClusterLinks cluster={`${tenant}/clusters/${cluster}`} />}
           </Stack>

@@ -1,8 +1,9 @@
 import { api, useRead } from '@/api'
 import { useScreenName } from '@/app/location'
 import { DownloadBundle } from '@/features/bundles/BundleActions'
-import { actorName, ancestor, lastId } from '@/text/names'
+import { ancestor, lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { Facts } from '@/ui/Facts'
 import { Loaded } from '@/ui/Loaded'
 import { NameLink } from '@/ui/NameLink'
@@ -45,7 +46,7 @@ export default function RequestScreen() {
             <Section>
               <Facts
                 facts={{
-                  Requester: actorName(request.requester),
+                  Requester: <Actor actor={request.requester} />,
                   Role: request.role,
                   Reason: request.reason,
                   Bundle: <NameLink name={request.bundle} />,

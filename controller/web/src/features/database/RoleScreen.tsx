@@ -3,6 +3,8 @@ import { api, useRead } from '@/api'
 import { useScreenName } from '@/app/location'
 import { GrantAccess, GrantList } from '@/features/applications/GrantAccess'
 import { lastId } from '@/text/names'
+import { Action } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { Facts } from '@/ui/Facts'
 import { Loaded } from '@/ui/Loaded'
@@ -32,6 +34,19 @@ export default function RoleScreen() {
       title={query.data?.role ?? lastId(name)}
       parent={{ label: `Roles of ${cluster.id}`, name: `${cluster.name}/database` }}
       status={query.data && <RoleStatus of={query.data} />}
+      actions={
+        <Action
+          operation={api.deleteDatabaseRole}
+          name={name}
+          knownAs={query.data?.role}
+          label="Drop"
+          title={`Drop the role ${query.data?.role}`}
+          danger
+          hidden={!query.data || !isEditable(query.data)}
+          doneText=""
+          command={() => cluster.command('revoke', ['--role', query.data?.role])}
+        />
+      }
     >
       <Loaded query={query}>
         {(role) => (
@@ -42,10 +57,9 @@ export default function RoleScreen() {
                 facts={{
                   Source: role.source,
                   Holder:
-                    role.source === 'shell'
-                      ? role.holder
-                      : role.holder && <NameLink name={role.holder}>{role.holder}</NameLink>,
-                  Owner: role.owner,
+                    role.holder &&
+                    (role.source === 'shell' ? <Actor actor={role.holder} /> : <NameLink name={role.holder} />),
+                  Owner: role.owner && <Actor actor={role.owner} />,
                   Login: role.login ? 'Yes' : 'No',
                   Identities: role.identities?.join(', '),
                   'Member of': role.memberOf?.join(', '),

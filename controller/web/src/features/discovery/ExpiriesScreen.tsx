@@ -6,7 +6,8 @@ import { useFilters } from '@/app/location'
 import { useHolds } from '@/session/permissions'
 import { useTenants } from '@/session/tenants'
 import { exactTime, filterValue } from '@/text/format'
-import { actorName, ancestor } from '@/text/names'
+import { ancestor } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { ChoiceFilter } from '@/ui/FilterBar'
@@ -79,7 +80,7 @@ export default function ExpiriesScreen() {
                 <Detail text={remedy} />
               </div>
             ),
-            Owner: ({ owners }) => owners?.map(actorName).join(', '),
+            Owner: ({ owners }) => <Actor actor={owners} />,
           }}
         />
       </Section>

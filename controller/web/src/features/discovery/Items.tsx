@@ -1,7 +1,8 @@
 import { SearchX } from 'lucide-react'
 import { api, type Schemas, useList } from '@/api'
 import { useTenant } from '@/app/location'
-import { actorName, commonName, lastId } from '@/text/names'
+import { commonName, lastId } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { type Columns, ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { NameLink } from '@/ui/NameLink'
@@ -27,7 +28,7 @@ export function ItemStatus({ item }: { item: Item }) {
 
 export function ownerOf({ owners, application, cluster }: Item) {
   const name = application || cluster
-  return owners?.map(actorName).join(', ') || (name && <NameLink name={name} />)
+  return owners?.length ? <Actor actor={owners} /> : name && <NameLink name={name} />
 }
 
 const columns: Columns<Item> = {

@@ -4,8 +4,9 @@ import { api, type Schemas, useList } from '@/api'
 import { useTenant } from '@/app/location'
 import { useCan } from '@/session/permissions'
 import { capitalize } from '@/text/format'
-import { actorName, lastId } from '@/text/names'
+import { lastId } from '@/text/names'
 import { Action, optionalReasonField } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { type Columns, ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { Note, Page, Section } from '@/ui/Page'
@@ -29,7 +30,7 @@ const columns: Columns<Schemas['Job']> = {
       {state === 'running' && <Note>{step}</Note>}
     </div>
   ),
-  'Started by': ({ actor }) => actorName(actor),
+  'Started by': ({ actor }) => <Actor actor={actor} />,
   Started: ({ createTime }) => <Time value={createTime} />,
   '': ({ name, state, cancelling }) => {
     // A job's name is its path, so the operations of tenants' jobs serve for the system's too.

@@ -1,11 +1,12 @@
 import { Stack, Title } from '@mantine/core'
 import { api, type Schemas } from '@/api'
-import { titleOf } from '@/features/clusters/changes'
+import { hasCause, titleOf } from '@/features/clusters/changes'
 import { type Step, Steps } from '@/features/clusters/Steps'
 import type { Word } from '@/text/command'
 import { count, duration, exactTime, splitList } from '@/text/format'
 import { actorName, lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { DataTable } from '@/ui/DataTable'
 import { NameLink } from '@/ui/NameLink'
 import { type Finding, Findings } from '@/ui/Notice'
@@ -17,6 +18,9 @@ import { YamlChanges } from './MigrationPlan'
 import { Passwords, TakeOver } from './Passwords'
 
 type Migration = Schemas['Migration']
+
+/** A running migration waits for these until a person accepts them. */
+const endedByResume = ['outage-unknown', 'quorum-lost', 'queries-fail', 'logins-fail', 'then-resume']
 
 const verbs = [
   {
@@ -30,7 +34,7 @@ const verbs = [
     verb: 'resume',
     label: 'Resume',
     operation: api.resumeMigration,
-    offered: ({ state }: Migration) => state !== 'running',
+    offered: ({ state, awaits }: Migration) => state !== 'running' || hasCause(awaits, ...endedByResume),
     effect: 'The run continues with the next node.',
   },
   {
@@ -66,7 +70,7 @@ export function MigrationProgress({ migration }: { migration: Migration }) {
       title={migration.back ? `${title}, going back` : title}
       description={
         <>
-          {migration.reason} · started by {actorName(migration.creator)} <Time value={migration.createTime} />
+          {migration.reason} · started by <Actor actor={migration.creator} /> <Time value={migration.createTime} />
           {migration.estimate && ` · ${migration.estimate.text}`}
         </>
       }
@@ -134,7 +138,7 @@ function plaintextRemedy(cause?: Schemas['Cause']) {
 /** What the migration waits for. Plaintext clients have a table, so they share one finding. */
 function findingsOf({ awaits, quietSeconds, creator }: Migration): Finding[] {
   const clients = (awaits ?? []).filter(({ code }) => code === 'plaintext-client').length
-  return (awaits ?? []).map(({ code, cause, message, remedy, command, until }) => {
+  return (awaits ?? []).map(({ code, cause, message, screenRemedy: remedy, command, until }) => {
     if (code === 'plaintext-client') {
       return {
         severity: 'warning',

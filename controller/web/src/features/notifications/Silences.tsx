@@ -1,7 +1,8 @@
 import { Bell, BellOff } from 'lucide-react'
 import { api, type Schemas, useList } from '@/api'
-import { actorName, lastId, shortName } from '@/text/names'
+import { lastId, shortName } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { BulkAction } from '@/ui/BulkAction'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
@@ -30,7 +31,7 @@ export function Silences({ tenant }: { tenant: string }) {
             <>
               {lastId(name)}
               <Note>
-                {actorName(creator)}: {reason}
+                <Actor actor={creator} />: {reason}
               </Note>
             </>
           ),

@@ -1,9 +1,8 @@
 import { Group, SegmentedControl, Stack, Text } from '@mantine/core'
 import { useState } from 'react'
 import type { Schemas } from '@/api'
-import { api, useList, useRead } from '@/api'
-import { useCan } from '@/session/permissions'
-import { ancestor, lastId } from '@/text/names'
+import { api, useRead } from '@/api'
+import { ancestor } from '@/text/names'
 import { CodeBlock } from '@/ui/CodeBlock'
 import type { Field } from '@/ui/Fields'
 import { Loaded } from '@/ui/Loaded'
@@ -13,6 +12,7 @@ import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { useJoinRequests } from './JoinRequests'
 import { agentRights, joinCommand } from './join'
+import { admittedBy, useJoinTokens } from './OpenTokens'
 
 export const rightsField: Field = {
   key: 'rights',
@@ -34,11 +34,7 @@ export function JoinCommands({ tokens, rights }: { tokens: Schemas['JoinToken'][
   const cluster = ancestor(tokens[0]?.name ?? '', 'clusters')
   const isShared = tokens[0]?.networks !== undefined
   const system = useRead(api.getSystem)
-  const current = useList(api.listJoinTokens, cluster, {
-    whole: true,
-    follows: [cluster],
-    enabled: useCan(api.listJoinTokens, cluster),
-  })
+  const current = useJoinTokens(cluster)
   const requests = useJoinRequests(cluster)
   const [platform, setPlatform] = useState<keyof typeof instructions>('Linux')
   return (
@@ -56,8 +52,8 @@ export function JoinCommands({ tokens, rights }: { tokens: Schemas['JoinToken'][
           </Text>
           <Stack mah="55dvh" tabIndex={0} style={{ overflowY: 'auto' }}>
             {tokens.map((token) => {
-              const { state, used } = current.data?.find(({ name }) => name === token.name) ?? token
-              const title = token.networks?.join(', ') ?? lastId(token.node)
+              const { state, used } = current.find(({ name }) => name === token.name) ?? token
+              const title = admittedBy(token)
               const progress = isShared ? `${used} of ${token.uses} hosts have joined` : 'Waiting for the agent'
               const waiting = requests.some(({ node }) => node === token.node)
                 ? 'Needs approval on the cluster’s screen'

@@ -2,7 +2,8 @@ import { KeyRound } from 'lucide-react'
 import { api, useList } from '@/api'
 import { describeScope } from '@/features/roles/Bindings'
 import { useCan } from '@/session/permissions'
-import { actorName, lastId } from '@/text/names'
+import { lastId } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { Section } from '@/ui/Page'
@@ -21,7 +22,7 @@ export function EffectiveRoles() {
         list={accounts}
         empty={<Empty icon={KeyRound} title="No account has a role" />}
         columns={{
-          Account: ({ name }) => actorName(name),
+          Account: ({ name }) => <Actor actor={name} />,
           State: ({ state }) => <Status state={state} />,
           Roles: ({ name, bindings }) =>
             bindings?.length

@@ -3,6 +3,7 @@ import { api, useList } from '@/api'
 import { useCan } from '@/session/permissions'
 import { actorName, lastId, subjectOf } from '@/text/names'
 import { Action } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { Section } from '@/ui/Page'
@@ -42,7 +43,7 @@ export function Groups() {
         }
         columns={{
           Group: ({ name }) => lastId(name),
-          Members: ({ members }) => members?.map(actorName).join(', '),
+          Members: ({ members }) => <Actor actor={members} />,
           '': ({ name, members }) => (
             <Action
               operation={api.updateGroup}

@@ -1,11 +1,11 @@
 import { SimpleGrid } from '@mantine/core'
-import { ChartLine } from 'lucide-react'
 import { api, type Schemas, useRead } from '@/api'
 import { useFilters, useTenant } from '@/app/location'
-import { Empty } from '@/ui/Empty'
+import { useCan } from '@/session/permissions'
 import { ChoiceFilter } from '@/ui/FilterBar'
 import { Loaded } from '@/ui/Loaded'
 import { Page, Section } from '@/ui/Page'
+import { Time } from '@/ui/Time'
 import { Chart, type Series } from './Chart'
 
 type Day = Schemas['DailyFigures']
@@ -68,25 +68,34 @@ function Trends({ days }: { days: Day[] }) {
 
 export default function PostureScreen() {
   const [{ days = '90' }] = useFilters()
-  const figures = useRead(api.listDailyFigures, useTenant(), { query: { days: Number(days) } })
+  const tenant = useTenant()
+  const figures = useRead(api.listDailyFigures, tenant, {
+    query: { days: Number(days) },
+    follows: [`${tenant}/assessment`],
+  })
+  const assessed = useRead(api.getAssessment, tenant, { enabled: useCan(api.getAssessment, tenant) }).data?.time
   const periods = { '': 'Last 90 days', 30: 'Last 30 days', 365: 'Last year', 800: 'All days' }
   return (
     <Page
       title="Posture"
-      description="The last figures of each UTC day. Today’s are measured every hour."
+      description={
+        <>
+          The last figures of each UTC day.{' '}
+          {figures.data && (
+            <>
+              Today’s were counted <Time value={new Date(figures.dataUpdatedAt).toISOString()} />.{' '}
+            </>
+          )}
+          {assessed && (
+            <>
+              Findings and controls were assessed <Time value={assessed} />.
+            </>
+          )}
+        </>
+      }
       actions={<ChoiceFilter param="days" label="Period" choices={periods} />}
     >
-      <Loaded query={figures}>
-        {({ days }) =>
-          days?.length ? (
-            <Trends days={days} />
-          ) : (
-            <Section>
-              <Empty icon={ChartLine} title="No figures yet" hint="The first ones appear within an hour." />
-            </Section>
-          )
-        }
-      </Loaded>
+      <Loaded query={figures}>{({ days }) => <Trends days={days ?? []} />}</Loaded>
     </Page>
   )
 }

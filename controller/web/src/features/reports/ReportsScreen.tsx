@@ -3,8 +3,9 @@ import { CalendarClock, FileText } from 'lucide-react'
 import { api, download, type Schemas, useList } from '@/api'
 import { useTenant } from '@/app/location'
 import { useCan } from '@/session/permissions'
-import { actorName, lastId } from '@/text/names'
+import { lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { type Columns, ListTable } from '@/ui/DataTable'
 import { saveFile } from '@/ui/download'
 import { Empty } from '@/ui/Empty'
@@ -25,7 +26,7 @@ const fileColumns: Columns<Schemas['ReportFile']> = {
     </>
   ),
   Written: ({ createTime }) => <Time value={createTime} />,
-  By: ({ actor }) => actorName(actor),
+  By: ({ actor }) => <Actor actor={actor} />,
   '': ({ name, fileName }) => (
     <Action
       operation={api.downloadReportFile}
@@ -49,7 +50,7 @@ const scheduleColumns: Columns<Schemas['ReportSchedule']> = {
     </>
   ),
   'Sends through': ({ channels }) => channels?.map((name) => lastId(name)).join(', '),
-  'Runs as': ({ actor }) => actorName(actor),
+  'Runs as': ({ actor }) => <Actor actor={actor} />,
   'Next run': ({ nextTime, problem }) => (
     <>
       <Time value={nextTime} /> {problem && <Status tone="bad">Last run failed</Status>}

@@ -7,6 +7,7 @@ import type { Word } from '@/text/command'
 import { filterValue } from '@/text/format'
 import { actorName, ancestor, lastId, subjectOf } from '@/text/names'
 import { Action, optionalReasonField } from '@/ui/Action'
+import { Actor } from '@/ui/Actor'
 import { BulkAction } from '@/ui/BulkAction'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
@@ -64,7 +65,7 @@ export function Bindings({ scope, subject }: { scope: string; subject?: string }
           />
         }
         columns={{
-          ...(!subject && { 'User or group': (binding) => actorName(binding.subject) }),
+          ...(!subject && { 'User or group': (binding) => <Actor actor={binding.subject} /> }),
           Role: ({ role }) => lastId(role),
           Scope: (binding) => describeScope(binding.scope),
           Granted: ({ createTime }) => <Time value={createTime} />,

@@ -1,7 +1,8 @@
 import { Group } from '@mantine/core'
 import { api, type Schemas, useRead } from '@/api'
 import { useFilters, useScreenName, useTenant } from '@/app/location'
-import { actorName, ancestor, lastId } from '@/text/names'
+import { ancestor, lastId } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { Diff } from '@/ui/Diff'
 import { ChoiceFilter } from '@/ui/FilterBar'
@@ -91,7 +92,7 @@ function History({ versions }: { versions: Version[] }) {
           Version {version}
           {reason && `: ${reason}`}
           <Note>
-            {actorName(actor ?? '')}, <Time value={createTime} />
+            <Actor actor={actor} />, <Time value={createTime} />
           </Note>
         </TimelineItem>
       ))}

@@ -1,7 +1,7 @@
 import { ScrollText } from 'lucide-react'
 import { api, type Schemas, useList } from '@/api'
 import { useTenant } from '@/app/location'
-import { actorName } from '@/text/names'
+import { Actor } from '@/ui/Actor'
 import { type Columns, ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { NameLink } from '@/ui/NameLink'
@@ -20,7 +20,7 @@ const columns: Columns<Schemas['RuleVersion']> = {
   Changed: ({ version, createTime, actor }) =>
     version > 0 && (
       <span>
-        <Time value={createTime} /> by {actorName(actor ?? '')}
+        <Time value={createTime} /> by <Actor actor={actor} />
       </span>
     ),
   Reason: ({ reason }) => reason || null,

@@ -32,6 +32,7 @@ const buttons: Partial<Record<OperationId, Button>> = {
   applyDatabase: [api.applyDatabase, 'Apply the roles', database],
   createAuthority: [api.createAuthority, 'Create an authority', listOf('authorities')],
   createBackup: [api.createBackup, 'Back up now', backups],
+  createDatabaseRole: [api.createDatabaseRole, 'Grant access', database],
   createIssuer: [api.createIssuer, 'Add an issuing CA'],
   createJoinToken: [api.createJoinToken, 'Add nodes'],
   dismissReopenings: [api.dismissReopenings, 'Dismiss the notice'],

@@ -1,6 +1,6 @@
 import { isValidElement, type ReactNode } from 'react'
 import { isSet, label, matches } from '@/text/format'
-import { naturalOrder, shortName } from '@/text/names'
+import { actorName, naturalOrder, shortName } from '@/text/names'
 
 /** Cells by column heading. The heading '' is for a row's actions. A cell is a plain function and calls no hook. */
 export type Columns<Row> = Record<string, (row: Row) => ReactNode>
@@ -10,11 +10,12 @@ export interface Order {
   descending: boolean
 }
 
-/** The props that hold the content of Prose, NameLink, Status and Time. */
+/** The props that hold the content of Prose, NameLink, Actor, Status and Time. */
 interface Content {
   children?: ReactNode
   text?: string
   name?: string
+  actor?: string | string[] | null
   state?: string
   value?: unknown
 }
@@ -24,7 +25,8 @@ function partsOf(node: ReactNode): (string | Date)[] {
   if (Array.isArray(node)) return node.flatMap(partsOf)
   if (typeof node === 'string' || typeof node === 'number') return node === '' ? [] : [String(node)]
   if (!isValidElement<Content>(node)) return []
-  const { children, text, name, state, value } = node.props
+  const { children, text, name, actor, state, value } = node.props
+  if (actor) return [actor].flat().map(actorName)
   if (typeof value === 'string') return isSet(value) ? [new Date(value)] : []
   return partsOf(children ?? text ?? (name ? shortName(name) : state && label(state)))
 }

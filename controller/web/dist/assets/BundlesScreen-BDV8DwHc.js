@@ -1,1 +1,0 @@
-import{$c as e,et as t,tt as r}from"./index-zCiHmCr-.js";import{n}from"./BundleTable-DluH3IlP.js";var i=e();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};

@@ -1,1 +1,0 @@
-import{$c as e,Fl as t,Ol as n,rt as r}from"./index-zCiHmCr-.js";var i=t(n(),1),a=e();function o({facts:e}){return a.jsx(`dl`,{className:r.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};

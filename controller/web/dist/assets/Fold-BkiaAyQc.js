@@ -1,1 +1,0 @@
-import{$c as e,Fl as t,Ol as n,yc as r}from"./index-zCiHmCr-.js";var i=t(n(),1),a=e();function o({title:e,children:t}){let[n,o]=i.useState(!1);return a.jsxs(`details`,{open:n,onToggle:({currentTarget:e})=>o(e.open),children:[a.jsx(`summary`,{children:e}),n&&a.jsx(r,{gap:`xs`,mt:`xs`,pl:4,mah:480,tabIndex:0,style:{overflowY:`auto`},children:t})]})}export{o as t};

@@ -1,1 +1,0 @@
-import{$c as e,Fl as t,Js as n,Ns as c,Ol as i,T as a,k as s,o,r}from"./index-zCiHmCr-.js";var l=t(i(),1),u=e();function d(){let[e]=a().entries,t=`tenants/${s().current}`,i=e?.to===`/${t}`;return l.useLayoutEffect(()=>{i&&c.prefetchQuery(o(t))},[i,t]),e?u.jsx(n,{to:e.to,replace:!0}):u.jsx(r,{})}export{d as default};
