@@ -11494,6 +11494,9 @@ components:
         obstacle:
           $ref: '#/components/schemas/Obstacle'
           description: the first thing that an operator must do before its certificates can change
+        ownWhy:
+          description: why, without the rollout and the rotation; only for a single node
+          type: string
         revision:
           format: int64
           minimum: 0

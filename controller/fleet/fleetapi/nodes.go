@@ -26,6 +26,7 @@ type Node struct {
 	Rollout *rollout.Part `json:"rollout,omitempty"`
 	// Rotation is the active rotation of the node's ring.
 	Rotation *rotation.RotationPart `json:"rotation,omitempty"`
+	OwnWhy   string                 `json:"ownWhy,omitempty" doc:"why, without the rollout and the rotation; only for a single node"`
 }
 
 func nodeOf(n fleet.Node) Node { return Node{Node: n, ETag: FrozenETag(n.Revision, n.Frozen)} }
@@ -246,6 +247,7 @@ func (s *api) moves() {
 
 // addRolloutAndRotation adds the node's status in its active rollout and rotation.
 func (s *api) addRolloutAndRotation(ctx context.Context, n *Node) (err error) {
+	n.OwnWhy = n.Why
 	if n.Rollout, err = s.Rollouts.PartOf(ctx, n.Cluster, n.Name); err != nil {
 		return err
 	}

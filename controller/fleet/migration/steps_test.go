@@ -100,6 +100,15 @@ func TestTheNodeThatARunRestartsIsNoProblem(t *testing.T) {
 	}
 }
 
+func TestAPausedSecuringDoesNotHideThatTheClusterIsOpen(t *testing.T) {
+	r := toSecure(t, 3, stock)
+	r.start()
+	r.turn()
+	r.must(r.set(migration.Pause, nil, nil))
+
+	r.wantVerdict("Open to anyone", "Securing is paused")
+}
+
 func TestARestartInterruptsItsCluster(t *testing.T) {
 	r := restartingFirstNode(t, 1)
 	steps, err := r.w.Fleet.Steps(t.Context())

@@ -19,7 +19,7 @@ async function takeOver() {
 }
 
 scenario('the cluster is adopted, and gets its previous certificates back', async () => {
-  await ring.addCluster(page, 'Manage certificates')
+  await ring.addCluster(page)
   await submitByKeys(page, 'Add the names', {}, 'Add the names')
   await button(page, 'Adopt').waitFor()
   await lookTwice(page, 'adopt-ready')

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after } from 'node:test'
-import { act, browser, button, checkAccessible, field, look, phone, scenario, see, submit, visit } from './browser.mjs'
+import { act, browser, button, checkAccessible, confirm, field, fill, look, lookTwice, phone, scenario, see, submit, visit } from './browser.mjs'
 import { admin, createUser, logIn, tenant } from './system.mjs'
 
 after(() => browser.close())
@@ -36,7 +36,8 @@ scenario('an administrator sees the statements before applying a file', async ()
 
 scenario('on a phone, a developer gets temporary access and ends it', async () => {
   await visit(developer, `/${tenant}/databases`)
-  await developer.getByLabel('Cluster').fill('prod')
+  await field(developer, 'Cluster').click()
+  await developer.getByRole('option', { name: 'prod' }).click()
   await developer.getByRole('link', { name: 'Temporary access' }).click()
   const fields = { 'Cassandra role': 'shop_reader', Reason: markup }
   const dialog = await act(developer, 'Request access', fields, 'Show the plan', 'Ask for approval')
@@ -48,17 +49,17 @@ scenario('on a phone, a developer gets temporary access and ends it', async () =
   await act(page, 'Approve', {}, 'Show the plan', 'Approve')
   await act(developer, 'Complete the request', {}, 'Complete the request')
   await see(developer, 'Login role')
+  await button(developer, 'Download').waitFor()
+  await look(developer, 'temporary-access')
   await act(developer, 'End now', {}, 'End now')
   await see(developer, 'Proof of the end')
   await see(developer, /^Ended$/)
   await checkAccessible(developer)
 })
 
-scenario('an administrator is offered all roles, and a developer those that she knows', async () => {
-  for (const [user, role] of [
-    [page, 'billing'],
-    [developer, 'shop_reader'],
-  ]) {
+scenario('an administrator and a developer are offered the names of the roles', async () => {
+  const role = 'billing'
+  for (const user of [page, developer]) {
     await visit(user, `${cluster}/accessRequests`)
     const dialog = await act(user, 'Request access', {})
     await field(dialog, 'Cassandra role').click()
@@ -66,6 +67,24 @@ scenario('an administrator is offered all roles, and a developer those that she 
     assert.equal(await field(dialog, 'Cassandra role').inputValue(), role)
     await button(dialog, 'Cancel').click()
   }
+})
+
+scenario('a request for a missing role offers to create it, and that role can be dropped', async () => {
+  await visit(page, `${cluster}/accessRequests`)
+  const dialog = await act(page, 'Request access', { 'Cassandra role': 'on_call', Reason: 'incident' }, 'Show the plan')
+  await button(dialog, 'Grant access').waitFor()
+  assert.doesNotMatch(await dialog.innerText(), /csm db grant/)
+  await button(dialog, 'Grant access').click()
+
+  const granting = page.getByRole('dialog', { name: 'Give a role access to a keyspace' })
+  await fill(granting, { Role: 'on_call', Keyspace: 'shop', Permissions: 'SELECT' })
+  await lookTwice(page, 'grant-access')
+  await confirm(page, granting)
+  await page.getByRole('link', { name: 'on_call' }).click()
+  await button(page, 'Drop').waitFor()
+  await lookTwice(page, 'role-drop')
+  await submit(page, 'Drop')
+  await see(page, /^Ended$/)
 })
 
 scenario('an owner revokes a role in a review, and the result is exported', async () => {

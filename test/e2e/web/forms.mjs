@@ -93,7 +93,11 @@ forms(
 )
 forms('authorities', ['Let your CA sign for clients', { Name: 'desk', Root: read('old.pem') }])
 forms('authorities/desk', ['Change the signer'], ['Use for a cluster', { Cluster: 'staging', Step: 'announce', Reason }])
-forms('authorities/next', ['Download the root'], ['Renew'], ['Add an issuing CA', { Region: 'us-east' }])
+forms('authorities/next', ['Download the root'], ['Renew'], ['Add an issuing CA', { Region: 'us-east' }], [
+  'Retire',
+  { Reason },
+  row('us-east'),
+])
 forms(
   'clusters',
   ['Add a cluster', { Name: 'new', Authority: 'root' }],
@@ -104,6 +108,8 @@ forms(
     assert.match(await dialog.locator('pre').textContent(), /--cluster \S+\/clusters\/new --token -/)
     await button(dialog, 'Done').click()
   },
+  ['Revoke', {}, section('Open join commands')],
+  () => section('Open join commands').waitFor({ state: 'detached' }),
   ['Add nodes', { Nodes: 'a a.example', 'The agent': 'observe' }],
   follow('a Not joined'),
   ['Forget', { Reason }],
@@ -352,7 +358,8 @@ const elsewhere = {
     disconnectDatabase observeDatabaseUsage proposeDatabaseRoles keepProtections lowerProtections proveProtections
     repairProtections takeOverMigration acceptPort withdrawPort setDatabaseLogins changeDatabaseLogins`,
   'database.mjs': `planDatabase applyDatabase createAccessRequest revokeAccessRequest createAccessReview decideAccessReview
-    closeAccessReview createBundle downloadBundle renewBundle linkBundle revokeBundle createDatabaseRole updateDatabaseRole`,
+    closeAccessReview createBundle downloadBundle renewBundle linkBundle revokeBundle createDatabaseRole updateDatabaseRole
+    deleteDatabaseRole`,
   'migration.mjs': 'resumeMigration backMigration',
   'failures.mjs': `resumeRemediation closeFinding remediateFinding cancelJob retryJob forgetScanResults skipTenantChannel
     deleteAcmeAccount resumeRestore unlockUser resetMfaUser deleteHolder`,

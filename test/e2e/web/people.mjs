@@ -32,6 +32,43 @@ scenario('a user whose last role is revoked is told so, and keeps no data', asyn
   await vic.context().close()
 })
 
+scenario('a user who gains or loses one of several roles is told so', async () => {
+  const user = await createUser('olga', 'viewer', tenant)
+  const olga = await logIn(user)
+  await visit(olga, `/${tenant}/clusters`)
+
+  await admin(`${tenant}/roleBindings`, { role: 'operator', subject: user.subject })
+  await see(olga, 'You have been given more access')
+  await button(olga, 'Add a cluster').first().waitFor()
+
+  await visit(page, `/${user.name}`)
+  await submit(page.getByRole('row').filter({ hasText: 'operator' }), 'Revoke')
+  await see(olga, 'You have lost a part of your access')
+  assert.equal(await button(olga, 'Add a cluster').count(), 0)
+  await olga.context().close()
+})
+
+scenario('the page of a developer without an application is live, repeats no refused request, and ends with the user', async () => {
+  const user = await createUser('dan', 'developer', tenant)
+  const dan = await logIn(user)
+  await see(dan, 'Live')
+  let refusals = 0
+  dan.on('response', (response) => response.status() === 403 && refusals++)
+  await visit(dan, `/${tenant}/clusters/hidden/nodes/n1`)
+  const before = refusals
+  for (let polls = 0; polls < 2; polls++) await dan.waitForResponse('**/v1/whoami')
+  assert.equal(refusals, before)
+
+  await visit(dan, `/${tenant}/authorities`)
+  await admin(`${tenant}/authorities`, { id: 'second', regions: ['eu-west'] })
+  await dan.getByRole('link', { name: 'second' }).waitFor()
+
+  await admin(`${user.name}:disable`, {})
+  await see(dan, 'Your session has ended')
+  assert.doesNotMatch(await dan.locator('body').innerText(), /second/)
+  await dan.context().close()
+})
+
 scenario('a login link replaces a forgotten password', async () => {
   const user = await createUser('fay', 'viewer', tenant, { password: 'a sentence nobody remembers 41' })
   const password = 'a sentence nobody guesses 42'

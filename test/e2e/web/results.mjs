@@ -41,13 +41,17 @@ scenario("an authority under a company's three CAs fits the page, and offers not
   const company = createCompanyCAs()
   await visit(page, `/${tenant}/authorities`)
   const request = await saved(page, () => submit(page, 'Make a request', { Name: 'corp' }))
+  await see(page.getByRole('table', { name: 'Requests that wait for an answer' }), 'corp')
+  await section('Under your company’s root').scrollIntoViewIfNeeded()
+  await lookTwice(page, 'waiting-request')
   const answer = company.sign(request)
   const dialog = await act(page, 'Install the answer', { Name: 'corp', Certificates: answer }, 'Install the answer')
   await see(dialog, 'Check “Certificates (PEM)”')
   assert.doesNotMatch(await dialog.innerText(), /--chain/)
   await button(dialog, 'Cancel').click()
 
-  await submit(page, 'Install the answer', { Name: 'corp', Certificates: Buffer.concat([answer, company.chain]) })
+  await submit(page, 'Install the answer', { Certificates: Buffer.concat([answer, company.chain]) })
+  await page.getByText('Waits for its answer').waitFor({ state: 'detached' })
   await visit(page, `/${tenant}/authorities/corp`)
   await see(section('Hierarchy'), 'middle')
   assert.equal(await page.getByRole('button', { name: /^(Renew|Add an issuing CA)$/ }).count(), 0)
@@ -112,4 +116,29 @@ scenario('the findings say how old they are, and Back leads from a cause to all'
   await see(page, 'Findings of one cause')
   await page.goBack()
   await see(page, 'By cause')
+})
+
+scenario("today's posture says when it was counted and assessed", async () => {
+  await visit(page, `/${tenant}/dailyFigures`)
+  await see(page, /Today’s were counted just now\. Findings and controls were assessed/)
+  await lookTwice(page, 'posture')
+})
+
+scenario('a join command is taken back, and its maker’s name leads to the person', async () => {
+  await admin(`${tenant}/clusters`, { id: 'dev_eu', authority: 'root' })
+  const zoe = await createUser('Zoë Müller', 'operator', tenant)
+  const operator = await logIn(zoe, { viewport: wide })
+  await visit(operator, `/${tenant}/clusters/dev_eu`)
+  await submit(operator, 'Add nodes', { Nodes: 'n1 10.0.0.1' })
+  assert.equal(await operator.getByRole('main').getByRole('link', { name: 'Zoë Müller' }).count(), 0)
+
+  await visit(page, `/${tenant}/clusters/dev_eu`)
+  await section('Open join commands').scrollIntoViewIfNeeded()
+  await lookTwice(page, 'open-tokens')
+  await section('Open join commands').getByRole('link', { name: 'Zoë Müller' }).click()
+  await page.waitForURL(`/${zoe.name}`)
+
+  await submit(operator.getByRole('region', { name: 'Open join commands' }), 'Revoke')
+  assert.equal((await admin(`${tenant}/clusters/dev_eu/joinTokens`)).items[0].state, 'revoked')
+  await operator.context().close()
 })

@@ -6,8 +6,8 @@ import { openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { after } from 'node:test'
 import { connect } from 'node:tls'
-import { browser, button, field } from './browser.mjs'
-import { actByKeys, confirmByKeys, press, submitByKeys, type } from './keyboard.mjs'
+import { browser, button } from './browser.mjs'
+import { actByKeys, press, submitByKeys } from './keyboard.mjs'
 import { admin, tenant } from './system.mjs'
 
 export const { nodes, spare, startSpare } = JSON.parse(process.env.CSM_RING)
@@ -38,15 +38,13 @@ export function paste(command, node) {
 export const stopAgent = (node) => agents.get(node).kill()
 
 /** Adds the cluster and its nodes by keyboard. Linux leaves loopback by 127.0.0.1, so each node needs that name too. */
-export async function addCluster(page, rights) {
+export async function addCluster(page) {
   for (const name of neighbours) await admin(`${tenant}/clusters`, { id: name.split('/').at(-1), authority: 'root' })
   await press(page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Clusters' }))
   await submitByKeys(page, 'Add a cluster', { Name: 'books_eu' }, 'Continue')
 
   const lines = nodes.map(({ Name, Address }) => `${Name} ${Address} 127.0.0.1`).join('\n')
-  const dialog = await actByKeys(page, 'Add nodes', { Nodes: lines })
-  if (rights) await type(field(dialog, 'The agent may'), rights)
-  await confirmByKeys(dialog, 'Show the commands')
+  const dialog = await actByKeys(page, 'Add nodes', { Nodes: lines }, 'Show the commands')
   await button(dialog, 'Done').waitFor()
   for (const [i, command] of (await dialog.locator('pre').allTextContents()).entries()) paste(command, nodes[i])
   await dialog.getByText(/^Joined$/).nth(2).waitFor()

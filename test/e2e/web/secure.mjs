@@ -4,7 +4,7 @@ import { execFileSync, spawn } from 'node:child_process'
 import { openSync, readFileSync } from 'node:fs'
 import { button, field, lookTwice, saved, scenario, see, submit, visit, wide } from './browser.mjs'
 import { query } from './cql.mjs'
-import { actByKeys, checkFocusKept, confirmByKeys, press, submitByKeys, tabTo } from './keyboard.mjs'
+import { actByKeys, checkFocusKept, confirmByKeys, press, submitByKeys, tabTo, type } from './keyboard.mjs'
 import * as ring from './ring.mjs'
 import { admin, createCompanyCAs, createUser, eventually, logIn, tenant } from './system.mjs'
 
@@ -22,11 +22,11 @@ async function chooseFile(input, path) {
   await page.getByRole('dialog').locator('form:valid').waitFor()
 }
 
-/** Records each text that the verdict shows from now on. */
+/** Records each title that the verdict shows from now on. */
 async function recordVerdicts() {
   await verdict.evaluate((element) => {
     window.verdicts = new Set()
-    const record = () => window.verdicts.add(element.innerText)
+    const record = () => window.verdicts.add(element.querySelector('h2').textContent)
     new MutationObserver(record).observe(element, { subtree: true, childList: true, characterData: true })
   })
   return () => page.evaluate(() => [...window.verdicts])
@@ -82,7 +82,8 @@ scenario('the cluster is secured, and no card offers to secure it meanwhile', as
   await checkFocusKept(page)
   await lookTwice(page, 'ring-secured')
 
-  console.log(await verdicts())
+  const expected = ['Being secured', 'Waits for a person', 'Unknown', 'Secured']
+  assert.deepEqual((await verdicts()).filter((title) => !expected.includes(title)), [])
   for (const { Address } of nodes) await assert.rejects(query({ host: Address }, 'SELECT key FROM system.local'))
   await ring.checkNeighboursUntouched()
 })
@@ -101,9 +102,15 @@ scenario('a rotation to the third CA of a hierarchy pauses, resumes and rolls ba
   await rotate()
   await submitByKeys(page, 'Pause', { Reason }, 'Pause')
   await see(page, /^Paused$/)
-  await see(page, '3 nodes, to be signed by corp')
+  await see(page, '3 nodes, signed by root')
   await lookTwice(page, 'ring-rotation-paused')
   assert.deepEqual(await ring.servedIssuers(), before)
+
+  await press(page.locator(`main a[href="/${cluster}/nodes/n2"]`).first())
+  await see(page, 'part of a rotation, which is paused')
+  assert.doesNotMatch(await page.getByRole('main').innerText(), /csm rollout/)
+  await lookTwice(page, 'ring-node-in-rotation')
+  await press(page.getByRole('link', { name: 'Follow it on the cluster’s page' }))
 
   await submitByKeys(page, 'Resume', { Reason }, 'Show the plan', 'Resume')
   await button(page, 'Retire the old CA').waitFor(restarts)
@@ -130,8 +137,9 @@ scenario('a lost node is replaced by another host', async () => {
   const dialog = await actByKeys(page, 'Replace', {})
   await tabTo(field(dialog, 'Addresses'))
   await page.keyboard.type(`${spare.Address} 127.0.0.1 `)
-  await tabTo(field(dialog, 'Reason'))
-  await page.keyboard.type(`${Reason}\n`)
+  await type(field(dialog, 'The agent may'), 'Manage certificates, edit')
+  await type(field(dialog, 'Reason'), Reason)
+  await confirmByKeys(dialog, 'Show the plan')
   await confirmByKeys(dialog, 'Replace')
   ring.paste(await dialog.locator('pre').textContent(), spare)
   await see(dialog, /^Joined$/)

@@ -3,7 +3,9 @@
 package commands_test
 
 import (
+	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,6 +47,43 @@ func TestThePlanOfARevokedCASaysWhetherClientsLearnOfIt(t *testing.T) {
 	} {
 		sum, _ := u.caCertificate(c.ca, c.issuer)
 		u.prints(0, "certificate revoke --dry-run "+sum, c.want)
+	}
+}
+
+func TestASigningRequestIsListedUntilItsAnswerIsInstalled(t *testing.T) {
+	t.Parallel()
+	u, company := newUser(t), newUser(t)
+	const list = "api GET /v1/tenants/default/issuerRequests"
+	first := u.file("ext.csr", u.prints(0, "ca csr ext --region eu"))
+	u.prints(0, "ca csr ext --region eu")
+	u.prints(0, "ca csr ext_2 --region eu")
+
+	u.prints(0, "ca list", "the request for ext in eu waits", "csm ca install ext_2")
+	if got := strings.Count(u.prints(0, list), "/issuers/"); got != 2 {
+		t.Errorf("got %d requests, want one for each authority", got)
+	}
+
+	u.prints(0, "ca install ext --chain "+u.file("ext.pem", company.prints(0, "ca sign internal --yes --csr "+first)))
+	if got := u.prints(0, list, "authorities/ext_2/"); strings.Contains(got, "authorities/ext/") {
+		t.Errorf("the answered request is still listed: %s", got)
+	}
+}
+
+func TestTodaysFiguresCountACertificateAtOnce(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	count := func() int {
+		var list struct{ Days []struct{ Certificates int } }
+		if err := json.Unmarshal([]byte(u.prints(0, "api GET /v1/tenants/default/dailyFigures")), &list); err != nil {
+			t.Fatal(err)
+		}
+		return list.Days[len(list.Days)-1].Certificates
+	}
+
+	want := count() + 1
+	u.issued(u.w.CSR("one.example"))
+	if got := count(); got != want {
+		t.Errorf("got %d certificates, want %d", got, want)
 	}
 }
 

@@ -38,10 +38,17 @@ func (s *api) workByCluster(ctx context.Context) (map[string][]summary.ClusterWo
 		return nil, fmt.Errorf("list migrations: %w", err)
 	}
 	for _, m := range migrations {
-		work[m.Cluster] = append(work[m.Cluster], summary.ClusterWork{Name: m.Name, Title: m.Title(), State: m.State,
+		work[m.Cluster] = append(work[m.Cluster], summary.ClusterWork{Name: m.Name, Title: titleOf(m), State: m.State,
 			CreateTime: m.CreateTime, Activity: activityOf(m), Step: firstMessage(m.Awaits)})
 	}
 	return work, nil
+}
+
+func titleOf(m migration.Migration) string {
+	if m.Back {
+		return "rollback of the " + m.Title()
+	}
+	return m.Title()
 }
 
 func activityOf(m migration.Migration) summary.Activity {

@@ -2825,6 +2825,7 @@ type Node struct {
 	Name        string            `json:"name"`
 	Names       Names             `json:"names"`             // what its certificates carry
 	Obstacle    *Obstacle         `json:"obstacle,omitzero"` // the first thing that an operator must do before its certificates can change
+	OwnWhy      string            `json:"ownWhy,omitzero"`   // why, without the rollout and the rotation; only for a single node
 	Revision    int64             `json:"revision"`
 	Rollout     *Part             `json:"rollout,omitzero"`
 	Rotation    *RotationPart     `json:"rotation,omitzero"`

@@ -7,10 +7,10 @@ import { LateNames, SecureNext } from '@/features/onboarding/Adopt'
 import { ClusterGuide } from '@/features/onboarding/ClusterGuide'
 import { JoinRequests } from '@/features/onboarding/JoinRequests'
 import { OpenTokens } from '@/features/onboarding/OpenTokens'
-import { needsSetup, servesForeign } from '@/features/onboarding/stage'
+import { needsSetup } from '@/features/onboarding/stage'
 import { causesOf, kindOf } from '@/features/overview/causes'
-import { useSummaries } from '@/features/overview/diagnosis'
 import { NextSteps } from '@/features/overview/NextSteps'
+import { useSummaries } from '@/session/diagnosis'
 import { useCan } from '@/session/permissions'
 import { count } from '@/text/format'
 import { lastId } from '@/text/names'
@@ -21,6 +21,7 @@ import { Findings } from '@/ui/Notice'
 import { Page } from '@/ui/Page'
 import { Gateways } from '../gateways/Gateways'
 import { ClusterVerdict } from './ClusterVerdict'
+import { describeSigning } from './changes'
 import { FreezeAction, FreezeNotice } from './Freeze'
 import { History } from './History'
 import { Nodes } from './Nodes'
@@ -55,12 +56,6 @@ export default function ClusterScreen() {
   const managed = !!members?.some((node) => !needsSetup(node))
   const idle = !migration && !rollout && !rotation && cluster?.state !== 'released'
   const isAdopted = rotation?.kind === 'takeover' && rotation.phase === 'reissued'
-  const isMoving =
-    !!rotation &&
-    rotation.authorityBefore !== rotation.authorityAfter &&
-    !['reissued', 'retire'].includes(rotation.phase)
-  const isSigned =
-    managed && !members?.some(servesForeign) && !(isMoving && cluster?.authority === rotation.authorityAfter)
   const hasSecured = migrations.some(({ secure, state }) => secure && state === 'done')
   const guided = useCan(api.checkClusterReadiness, name) && idle && (!managed || members?.some(needsSetup))
   const { summaryOf, loading } = useSummaries(tenant, name)
@@ -80,7 +75,7 @@ export default function ClusterScreen() {
       description={
         cluster && (
           <>
-            {count(cluster.nodes, 'node')}, {isSigned ? 'signed' : 'to be signed'} by{' '}
+            {count(cluster.nodes, 'node')}, {describeSigning(cluster.authority, members, rotation)} by{' '}
             <NameLink name={cluster.authority} /> · <NameLink name={`${name}/readiness`}>Readiness</NameLink> ·{' '}
             <NameLink name={`${name}/database`}>Database</NameLink> ·{' '}
             <NameLink name={`${name}/pushTargets`}>Push over SSH</NameLink>

@@ -1,7 +1,7 @@
 import { Orbit } from 'lucide-react'
 import type { List, Schemas } from '@/api'
 import { useTenant } from '@/app/location'
-import { useSummaries } from '@/features/overview/diagnosis'
+import { useSummaries } from '@/session/diagnosis'
 import { ancestor, lastId } from '@/text/names'
 import { type Columns, ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'

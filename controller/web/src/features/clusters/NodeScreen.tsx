@@ -9,7 +9,7 @@ import { DataTable } from '@/ui/DataTable'
 import { Facts } from '@/ui/Facts'
 import { Loaded } from '@/ui/Loaded'
 import { NameLink } from '@/ui/NameLink'
-import { Findings } from '@/ui/Notice'
+import { Findings, Notice } from '@/ui/Notice'
 import { Page, Section, SideBySide } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
 import { Status } from '@/ui/Status'
@@ -34,7 +34,7 @@ export default function NodeScreen() {
       title={lastId(name)}
       parent={{ label: lastId(cluster), name: cluster }}
       status={status && <Status tone={status.tone}>{status.text}</Status>}
-      description={node && <Prose text={plainWhy(node.why)} />}
+      description={node && <Prose text={plainWhy(node.ownWhy ?? node.why)} />}
       actions={
         node && (
           <>
@@ -48,6 +48,7 @@ export default function NodeScreen() {
         {(node) => (
           <>
             <FreezeNotice freeze={node.frozen} />
+            <Change node={node} />
             <Findings findings={[...(node.obstacle ? [node.obstacle] : []), ...(node.conditions ?? [])]} />
             <SideBySide
               main={
@@ -62,6 +63,17 @@ export default function NodeScreen() {
         )}
       </Loaded>
     </Page>
+  )
+}
+
+/** The cluster's screen says what the change waits for, and has its buttons. */
+function Change({ node: { cluster, rollout, rotation } }: { node: Node }) {
+  const change = rotation ?? rollout
+  if (!change) return null
+  return (
+    <Notice tone="busy" title={`This node is part of a ${rotation ? 'rotation' : 'rollout'}, which is ${change.state}`}>
+      <NameLink name={cluster}>Follow it on the cluster’s page</NameLink>
+    </Notice>
   )
 }
 

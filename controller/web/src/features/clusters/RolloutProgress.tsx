@@ -66,13 +66,17 @@ export function RolloutProgress({ rollout, controls }: { rollout: Rollout; contr
       ]}
     />
   ))
+  // A rotation that owns the rollout shows its pause.
+  const awaits = rollout.awaits?.filter(({ cause }) => controls || cause?.code !== 'rollout-paused')
   return (
     <Section
-      title="Rollout"
+      title={controls ? 'Rollout' : 'Waves of this phase'}
       description={
-        <>
-          {rollout.reason} · started by <Actor actor={rollout.creator} /> <Time value={rollout.createTime} />
-        </>
+        controls && (
+          <>
+            {rollout.reason} · started by <Actor actor={rollout.creator} /> <Time value={rollout.createTime} />
+          </>
+        )
       }
       actions={
         <>
@@ -83,7 +87,7 @@ export function RolloutProgress({ rollout, controls }: { rollout: Rollout; contr
     >
       <Stack>
         <Steps label="Waves" steps={(rollout.waves ?? []).map(stepOf)} />
-        <Findings findings={rollout.awaits} tone={rollout.state === 'running' ? 'busy' : 'warn'} />
+        <Findings findings={awaits} tone={rollout.state === 'running' ? 'busy' : 'warn'} />
       </Stack>
     </Section>
   )

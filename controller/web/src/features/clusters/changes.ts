@@ -1,4 +1,5 @@
 import type { Schemas } from '@/api'
+import { needsSetup } from '@/features/onboarding/stage'
 
 export type Change = Schemas['Rollout'] | Schemas['Rotation'] | Schemas['Migration']
 
@@ -42,4 +43,21 @@ export function newestOf(changes: Change[]): Change[] {
 /** Whether a change waits for one of these entries in the controller's catalogue of causes. */
 export function hasCause(reasons: Schemas['Reason'][] | null | undefined, ...codes: string[]): boolean {
   return !!reasons?.some(({ cause }) => codes.some((code) => [cause?.code, cause?.case, cause?.wayOn].includes(code)))
+}
+
+/** How far the nodes are from serving certificates of the cluster's authority. */
+export function describeSigning(
+  authority: string,
+  members: Schemas['Node'][] = [],
+  rotation?: Pick<Schemas['Rotation'], 'authorityBefore' | 'authorityAfter' | 'phase'>,
+) {
+  const waiting = members.filter(needsSetup).length
+  if (waiting === members.length) return 'to be signed'
+
+  if (rotation && rotation.authorityBefore !== rotation.authorityAfter) {
+    if (rotation.phase === 'reissue' || rotation.phase === 'undo-reissue') return 'partly signed'
+    const served = ['reissued', 'retire'].includes(rotation.phase) ? rotation.authorityAfter : rotation.authorityBefore
+    if (served !== authority) return 'to be signed'
+  }
+  return waiting > 0 ? 'partly signed' : 'signed'
 }

@@ -90,6 +90,7 @@ export function MigrationProgress({ migration }: { migration: Migration }) {
               label={label}
               small
               hidden={!offered(migration)}
+              doneText={verb === 'back' ? 'Going back' : undefined}
               danger={verb === 'back' || verb === 'abort'}
               title={`${label}: ${title}`}
               description={effect}

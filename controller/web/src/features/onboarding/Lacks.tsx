@@ -1,7 +1,7 @@
 import { List, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { api } from '@/api'
-import { diagnosisOptions } from '@/features/overview/diagnosis'
+import { diagnosisOptions } from '@/session/diagnosis'
 import { useHolds } from '@/session/permissions'
 import { capitalize } from '@/text/format'
 import { Section } from '@/ui/Page'

@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
 import { useTenant } from '@/app/location'
+import { type Diagnosis, diagnosisOptions } from '@/session/diagnosis'
 import { groupBy } from '@/text/format'
 import { lastId } from '@/text/names'
 import { CodeBlock } from '@/ui/CodeBlock'
@@ -15,7 +16,6 @@ import { RemedyButton } from '@/ui/remedy/RemedyButton'
 import { remedyOf } from '@/ui/remedy/remedies'
 import { Status } from '@/ui/Status'
 import { type Cause, type Finding, kindOf } from './causes'
-import { type Diagnosis, diagnosisOptions } from './diagnosis'
 
 /** The findings of `csm doctor`, one card for each cause, worst first. */
 export function NextSteps({ causes, omitted }: { causes: Cause[]; omitted?: Diagnosis['omitted'] }) {

@@ -3,8 +3,8 @@ import { useLayoutEffect } from 'react'
 import { queryClient } from '@/api/queries'
 import { useEntries } from '@/app/entries'
 import { NoRole } from '@/app/NoRole'
+import { diagnosisOptions } from '@/session/diagnosis'
 import { useTenants } from '@/session/tenants'
-import { diagnosisOptions } from './diagnosis'
 
 /** Opens the first screen of the user's menu: the overview for an operator, the applications for a developer. */
 export default function StartScreen() {

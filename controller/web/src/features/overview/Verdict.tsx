@@ -1,9 +1,9 @@
 import { Text } from '@mantine/core'
 import { ShieldAlert, ShieldCheck } from 'lucide-react'
+import type { Diagnosis } from '@/session/diagnosis'
 import { count } from '@/text/format'
 import { Time } from '@/ui/Time'
 import type { Cause } from './causes'
-import type { Diagnosis } from './diagnosis'
 import classes from './Verdict.module.css'
 
 /** The answer to "is everything all right?", with the figures behind it. */

@@ -1,13 +1,13 @@
 import { api, type Operation, type Schemas, useList } from '@/api'
 import { useRestored } from '@/api/restored'
 import { type Approval, titleOf } from '@/features/approvals/describe'
+import { useSummaries } from '@/session/diagnosis'
 import { can, hasPermission, useHolds } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { useTenants } from '@/session/tenants'
 import { count, label } from '@/text/format'
 import { actorName, ancestor, isWithin, lastId, shortName } from '@/text/names'
 import { remedyOf } from '@/ui/remedy/remedies'
-import { useSummaries } from './diagnosis'
 
 export interface Task {
   /** The resource whose screen has the button. Its menu entry gets the badge. */

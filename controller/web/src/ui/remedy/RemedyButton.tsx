@@ -3,9 +3,11 @@ import { useNavigate } from '@tanstack/react-router'
 import { ArrowRight } from 'lucide-react'
 import type { ReactNode } from 'react'
 import { useScreenName } from '@/app/location'
+import { useSummaries } from '@/session/diagnosis'
 import { can } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { useTenants } from '@/session/tenants'
+import { ancestor } from '@/text/names'
 import { type Command, remedyOf } from './remedies'
 import { requestDialog } from './request'
 
@@ -17,7 +19,20 @@ interface Props {
 }
 
 /** Does in the browser what a remedy's command does. It opens a dialog, and never confirms one. */
-export function RemedyButton({ command, primary, otherwise }: Props) {
+export function RemedyButton(props: Props) {
+  return props.command?.operation === 'secureMigration' ? <SecureButton {...props} /> : <CommandButton {...props} />
+}
+
+/** Many problems last until a securing ends. While it runs, their remedy is to follow it. */
+function SecureButton({ command, ...props }: Props) {
+  const cluster = command?.resource ?? ''
+  const { summaryOf, loading } = useSummaries(ancestor(cluster, 'tenants'))
+  const isUnderWay = summaryOf(cluster)?.work?.some(({ name }) => ancestor(name, 'migrations'))
+  if (loading) return null
+  return <CommandButton {...props} command={isUnderWay ? { operation: 'getCluster', resource: cluster } : command} />
+}
+
+function CommandButton({ command, primary, otherwise }: Props) {
   const user = useUser()
   const navigate = useNavigate()
   const here = useScreenName()

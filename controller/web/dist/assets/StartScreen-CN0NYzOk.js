@@ -1,1 +1,0 @@
-import{$s as e,Bl as t,Nl as n,Rs as c,T as i,il as a,k as s,o,r}from"./index-CQat_DgN.js";var l=t(n(),1),u=a();function d(){let[t]=i().entries,n=`tenants/${s().current}`,a=t?.to===`/${n}`;return l.useLayoutEffect(()=>{a&&c.prefetchQuery(o(n))},[a,n]),t?u.jsx(e,{to:t.to,replace:!0}):u.jsx(r,{})}export{d as default};
