@@ -17110,6 +17110,9 @@ components:
         current:
           $ref: '#/components/schemas/RingLogin'
           description: an existing superuser, if the role cassandra has lost its default password
+        fromFile:
+          description: refuse a superuser's password that differs from the one that was set, and replace nothing
+          type: boolean
         grants:
           description: 'default: the existing keyspaces and CREATE at the first securing, later none'
           items:

@@ -44,6 +44,7 @@ type RingLogins struct {
 	Superuser    *RingLogin  `json:"superuser,omitempty" doc:"the new superuser; another password replaces a lost one"`
 	Applications []RingLogin `json:"applications,omitempty" maxItems:"50" doc:"roles to create"`
 	Current      *RingLogin  `json:"current,omitempty" doc:"an existing superuser, if the role cassandra has lost its default password"`
+	FromFile     bool        `json:"fromFile,omitempty" doc:"refuse a superuser's password that differs from the one that was set, and replace nothing"`
 
 	Keep   []string    `json:"keep,omitempty" maxItems:"50" doc:"existing logins that stay on a ring that had no logins"`
 	Grants []RingGrant `json:"grants,omitempty" maxItems:"50" doc:"default: the existing keyspaces and CREATE at the first securing, later none"`

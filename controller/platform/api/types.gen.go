@@ -3766,6 +3766,7 @@ type RingLogin struct {
 type RingLogins struct {
 	Applications []RingLogin `json:"applications,omitzero"` // roles to create
 	Current      *RingLogin  `json:"current,omitzero"`      // an existing superuser, if the role cassandra has lost its default password
+	FromFile     bool        `json:"fromFile,omitzero"`     // refuse a superuser's password that differs from the one that was set, and replace nothing
 	Grants       []RingGrant `json:"grants,omitzero"`       // default: the existing keyspaces and CREATE at the first securing, later none
 	Keep         []string    `json:"keep,omitzero"`         // existing logins that stay on a ring that had no logins
 	Superuser    *RingLogin  `json:"superuser,omitzero"`    // the new superuser; another password replaces a lost one

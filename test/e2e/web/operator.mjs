@@ -152,14 +152,23 @@ scenario('shop: the operator secures a cluster', async () => {
 
   // The last request retires cassandra. A replaced password must come back from its file first.
   await act(page, 'Confirm the passwords', { 'Saved passwords': 'lost' }, 'Show the plan')
-  await savePasswords(dialog)
+  const replacement = await savePasswords(dialog)
+  await button(dialog, 'Back').click()
+  await button(dialog, 'Show the plan').click()
+  assert.deepEqual(await savePasswords(dialog), replacement)
   await cannotSend(dialog)
   await fill(dialog, { 'The saved file': passwords })
   await see(dialog, 'does not have the new passwords')
   await cannotSend(dialog)
 
   await button(dialog, 'Back').click()
-  await fill(dialog, { 'Saved passwords': 'file', File: passwords })
+  await fill(dialog, { 'Saved passwords': 'file', File: replacement })
+  await button(dialog, 'Show the plan').click()
+  await button(dialog, 'Send to the cluster').click()
+  await see(dialog.getByRole('alert'), 'has another password than this file')
+
+  await button(dialog, 'Back').click()
+  await fill(dialog, { File: passwords })
   await confirm(page)
   await protection('No default password').getByText('On, tested').waitFor(restarts)
   await button(verdict, 'Connect an application').waitFor(restarts)

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { openSync } from 'node:fs'
-import { dirname } from 'node:path'
 import { after } from 'node:test'
 import { connect } from 'node:tls'
 import { browser, button } from './browser.mjs'
@@ -24,15 +23,15 @@ after(() => {
   return browser.close()
 })
 
-/** Runs the page's command as it is. The environment stands for the host's own /etc. */
+/** Runs the page's command. The hosts share this machine, so it also names the node's own files. */
 export function paste(command, node) {
   const env = {
     PATH: `${process.env.CSM_PROGRAMS}:${process.env.PATH}`,
     CSM_AGENT_CONFIG: `${node.Dir}/agent.yaml`,
-    CASSANDRA_CONF: dirname(node.Config),
   }
+  const line = command.replace('--start', `--start --cassandra ${node.Config}`)
   const log = openSync(`${node.Dir}/agent.log`, 'a')
-  agents.set(node, spawn('sh', ['-c', `exec ${command}`], { env, stdio: ['ignore', log, log] }))
+  agents.set(node, spawn('sh', ['-c', `exec ${line}`], { env, stdio: ['ignore', log, log] }))
 }
 
 export const stopAgent = (node) => agents.get(node).kill()

@@ -15,6 +15,9 @@ const verdict = page.getByRole('region', { name: 'Verdict' })
 const history = page.getByRole('table', { name: 'Recent changes' })
 const seeLater = (scope, text) => scope.getByText(text).filter({ visible: true }).first().waitFor(restarts)
 
+// Without a listener from the start, Playwright may miss a chooser that a key opens.
+page.on('filechooser', () => {})
+
 async function chooseFile(input, path) {
   await tabTo(input)
   const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.keyboard.press('Space')])

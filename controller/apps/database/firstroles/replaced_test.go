@@ -5,8 +5,10 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func TestReplacingTheSuperusersPasswordIsAWarning(t *testing.T) {
@@ -26,6 +28,38 @@ func TestReplacingTheSuperusersPasswordIsAWarning(t *testing.T) {
 
 		if got := slices.ContainsFunc(p.rows, func(r row) bool { return r.warning != "" }); got != want {
 			t.Errorf("%s: got a warning %t, want %t", password, got, want)
+		}
+	}
+}
+
+func TestAnOlderFileReplacesNoPassword(t *testing.T) {
+	hashes := map[string]string{}
+	for _, password := range []string{"newest", "intruder"} {
+		hash, err := hashPassword(password)
+		if err != nil {
+			t.Fatal(err)
+		}
+		hashes[password] = hash
+	}
+
+	for name, test := range map[string]struct {
+		wasOpen              bool
+		inRing, chosen, sent string
+		isRefused            bool
+	}{
+		"the newest file":                      {inRing: "newest", sent: "newest"},
+		"an older file":                        {inRing: "newest", sent: "older", isRefused: true},
+		"an older file, on an open ring":       {wasOpen: true, inRing: "newest", chosen: "newest", sent: "older", isRefused: true},
+		"the newest file undoes an intruder":   {wasOpen: true, inRing: "intruder", chosen: "newest", sent: "newest"},
+		"the first file displaces an intruder": {wasOpen: true, inRing: "intruder", sent: "newest"},
+	} {
+		actual := &roles.Ring{Roles: map[string]roles.Actual{"admin": {Login: true, Superuser: true, PasswordHash: hashes[test.inRing]}}}
+		w := migration.RoleWork{Created: []string{"admin"}, WasOpen: test.wasOpen, RolesWritten: true}
+		w.Superuser, w.FromFile = &migration.RingLogin{Role: "admin", Password: test.sent}, true
+
+		_, err := missingRows(w, actual, nil, map[string]database.Choice{"admin": {PasswordHash: hashes[test.chosen]}})
+		if got := fault.HasReason(err, "passwords-outdated"); got != test.isRefused || err != nil && !got {
+			t.Errorf("%s: got %v, want a refusal: %t", name, err, test.isRefused)
 		}
 	}
 }

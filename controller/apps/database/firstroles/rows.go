@@ -191,7 +191,10 @@ func (p *rowPlan) addNewSuperuser(l migration.RingLogin) (err error) {
 	case isAlike && hasPassword(p.actual, l):
 		p.choose(l.Role, present.PasswordHash, true)
 		return nil
-	case p.WasOpen, isAlike && slices.Contains(p.Created, l.Role): // the password was lost, or changed in the file or the ring
+	case p.FromFile && p.isOutdated(l):
+		return fault.New(fault.Conflict, "passwords-outdated", "the superuser %q has another password than this file", l.Role).
+			Do("use the newest file of passwords. If it is lost, go on without a file, and CSM offers a new password")
+	case p.WasOpen, isAlike && slices.Contains(p.Created, l.Role): // the password was lost, or changed in the ring
 		r.warning = fmt.Sprintf("the superuser %q had another password, which CSM has replaced with the one that you sent", l.Role)
 	case isAlike:
 		return errOtherPassword(l.Role)
@@ -205,6 +208,17 @@ func (p *rowPlan) addNewSuperuser(l migration.RingLogin) (err error) {
 	p.rows = append(p.rows, r)
 	p.choose(l.Role, r.hash, true)
 	return nil
+}
+
+// isOutdated reports whether a password that the ring does not have is also not the last one that this run has set. While a ring is
+// open, any client can change its passwords, so only the noted hash counts.
+func (p *rowPlan) isOutdated(l migration.RingLogin) bool {
+	if !p.WasOpen {
+		return slices.Contains(p.Created, l.Role)
+	}
+
+	chosen := p.choices[l.Role].PasswordHash
+	return chosen != "" && bcrypt.CompareHashAndPassword([]byte(chosen), []byte(l.Password)) != nil
 }
 
 func (p *rowPlan) addNewApplication(l migration.RingLogin) error {

@@ -50,6 +50,8 @@ type passwords struct {
 	metOtherState bool
 	// wantsSuperuser is true if --new-superuser was given.
 	wantsSuperuser bool
+	// madeSuperuser is set if this command has made the superuser's password. Only such a password may replace another.
+	madeSuperuser bool
 }
 
 func (p *passwords) addFlags(c *cobra.Command) {
@@ -321,7 +323,7 @@ func (p *passwords) generate(s *cli.Session, stages []api.SecureStage, written [
 		p.saved.Applications = append(p.saved.Applications, added...)
 		if creates {
 			p.saved.Superuser = &api.RingLogin{Role: p.newSuperuser, Password: rand.Text()}
-			added = append(added, *p.saved.Superuser)
+			added, p.madeSuperuser = append(added, *p.saved.Superuser), true
 		}
 
 		if len(added) > 0 {
@@ -418,7 +420,7 @@ func (p *passwords) errLost(roles string) error {
 // request prefers --password-file to the saved password of the same role, which may have been changed since.
 func (p *passwords) request() api.RingLogins {
 	out := p.saved
-	out.Keep, out.Grants = p.kept, p.grants
+	out.Keep, out.Grants, out.FromFile = p.kept, p.grants, !p.madeSuperuser
 	if p.current.Password != "" {
 		out.Current = &p.current
 	}

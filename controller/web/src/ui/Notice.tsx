@@ -3,12 +3,15 @@ import { Link } from '@tanstack/react-router'
 import { CircleAlert, CircleCheck, Clock, Info, TriangleAlert } from 'lucide-react'
 import type { ReactNode } from 'react'
 import { Problem } from '@/api'
+import { can } from '@/session/permissions'
+import { useUser } from '@/session/session'
 import { FirstFew } from './FirstFew'
+import { Fold } from './Fold'
 import { NameLink } from './NameLink'
 import { Note } from './Page'
 import { Prose } from './Prose'
 import { RemedyButton } from './remedy/RemedyButton'
-import type { Command } from './remedy/remedies'
+import { type Command, remedyOf } from './remedy/remedies'
 import { ScreenButton } from './remedy/ScreenButton'
 import { type Tone, toneOf } from './Status'
 import classes from './ui.module.css'
@@ -92,16 +95,34 @@ export function Findings({ findings, tone = 'warn' }: { findings: Finding[] | nu
   const worstFirst = [...distinct.values()].sort((a, b) => rank(b) - rank(a))
   return (
     <FirstFew>
-      {worstFirst.map(({ message, remedy, screenRemedy = remedy, command, severity }) => (
-        <Notice key={message} tone={severity ? toneOf(severity) : tone} title={<Prose text={message} />}>
-          {screenRemedy && (
-            <Text>
-              <Prose text={screenRemedy} />
-            </Text>
-          )}
-          <RemedyButton command={command} />
+      {worstFirst.map((finding) => (
+        <Notice
+          key={finding.message}
+          tone={finding.severity ? toneOf(finding.severity) : tone}
+          title={<Prose text={finding.message} />}
+        >
+          <Remedy {...finding} />
         </Notice>
       ))}
     </FirstFew>
+  )
+}
+
+/** Where a button carries the remedy out, its commands are only a detail. */
+function Remedy({ remedy, screenRemedy = remedy, command }: Finding) {
+  const user = useUser()
+  const button = remedyOf(command, '')
+  const isCarriedOut = !!button && button.operation.method !== 'GET' && can(user, button.operation, button.name)
+  const text = screenRemedy && (
+    <Text>
+      <Prose text={screenRemedy} />
+    </Text>
+  )
+  return (
+    <>
+      {!isCarriedOut && text}
+      <RemedyButton command={command} />
+      {isCarriedOut && text && <Fold title="Details">{text}</Fold>}
+    </>
   )
 }

@@ -29,12 +29,13 @@ export default function NodeScreen() {
   const now = useNow()
   const node = query.data
   const status = node && nodeStatus(node, now)
+  const problems = [node?.obstacle ?? [], node?.conditions ?? []].flat()
   return (
     <Page
       title={lastId(name)}
       parent={{ label: lastId(cluster), name: cluster }}
       status={status && <Status tone={status.tone}>{status.text}</Status>}
-      description={node && <Prose text={plainWhy(node.ownWhy ?? node.why)} />}
+      description={node && problems.length === 0 && <Prose text={plainWhy(node.ownWhy ?? node.why)} />}
       actions={
         node && (
           <>
@@ -49,7 +50,7 @@ export default function NodeScreen() {
           <>
             <FreezeNotice freeze={node.frozen} />
             <Change node={node} />
-            <Findings findings={[...(node.obstacle ? [node.obstacle] : []), ...(node.conditions ?? [])]} />
+            <Findings findings={problems} />
             <SideBySide
               main={
                 <>

@@ -18,9 +18,22 @@ import { parseGrants } from './parseGrants'
 
 type Logins = Pick<Schemas['RingLogins'], 'superuser' | 'applications'>
 
-function newLogin(role: string) {
+type NewLogin = (role: string) => { role: string; password: string }
+
+function randomPassword() {
   const bytes = crypto.getRandomValues(new Uint8Array(16))
-  return { role, password: Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('') }
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+}
+
+/** A role keeps its new password until the cluster has it, so a file that was saved before “Back” stays right. */
+function useNewLogins() {
+  const [made] = useState(() => new Map<string, string>())
+  const newLogin: NewLogin = (role) => {
+    const password = made.get(role) ?? randomPassword()
+    made.set(role, password)
+    return { role, password }
+  }
+  return { newLogin, forget: () => made.clear() }
 }
 
 function readLogins(file: string): Logins {
@@ -34,7 +47,7 @@ function readLogins(file: string): Logins {
 }
 
 /** Adds what the saved file lacks. It has the format of `csm cluster secure`, so that either can continue. */
-function complete({ file, superuser, applications }: Values, written: string[]) {
+function complete({ file, superuser, applications }: Values, written: string[], newLogin: NewLogin) {
   const saved = file ? readLogins(file) : {}
   const known = [...written, ...(saved.applications ?? []).map(({ role }) => role)]
   const roles = splitList(applications).filter((role) => !known.includes(role))
@@ -91,7 +104,7 @@ function SaveFirst(props: { fileName: string; logins: Logins; added: string[]; c
   )
 }
 
-function withNewPasswords({ file = '' }: Values) {
+function withNewPasswords({ file = '' }: Values, newLogin: NewLogin) {
   const { superuser, applications } = readLogins(file)
   if (!superuser) throw new Error('file: it has no superuser’s password')
 
@@ -105,6 +118,7 @@ function withNewPasswords({ file = '' }: Values) {
 /** Replaces the passwords that securing has created. */
 export function ChangePasswords({ cluster }: { cluster: string }) {
   const fileName = `${lastId(cluster)}-passwords.json`
+  const { newLogin, forget } = useNewLogins()
   return (
     <Action
       operation={api.setDatabaseLogins}
@@ -114,13 +128,14 @@ export function ChangePasswords({ cluster }: { cluster: string }) {
       confirmLabel="Send to the cluster"
       description="Applications that use their files notice nothing. A client that uses one of these passwords cannot log in again."
       fields={[{ key: 'file', label: fileName, type: 'file', required: true }]}
-      plan={async (values) => withNewPasswords(values)}
+      plan={async (values) => withNewPasswords(values, newLogin)}
       showPlan={({ logins, changed }) => (
         <SaveFirst fileName={fileName} logins={logins} added={changed.map(({ role }) => role)}>
           CSM keeps no copy. Keep the present file too, until the cluster has the new passwords.
         </SaveFirst>
       )}
       body={(_, { present, changed }) => ({ superuser: present, change: changed })}
+      onDone={forget}
       doneText="The cluster has the new passwords"
       command={() => ['db', 'change-passwords', ['-c', lastId(cluster)]]}
     />
@@ -134,6 +149,7 @@ function useDatabase(cluster: string) {
 /** CSM's own superuser sets a new password for the superuser of a lost file. Applications keep theirs. */
 export function ReplaceLostPasswords({ cluster }: { cluster: string }) {
   const fileName = `${lastId(cluster)}-passwords.json`
+  const { newLogin, forget } = useNewLogins()
   const { hasSuperuser, superusers = [] } = useDatabase(cluster) ?? {}
   const mayAdminister = useCan(api.createPersonalLogin, cluster)
   return (
@@ -153,6 +169,7 @@ export function ReplaceLostPasswords({ cluster }: { cluster: string }) {
         </SaveFirst>
       )}
       body={(_, { superuser }) => ({ change: [superuser] })}
+      onDone={forget}
       doneText="The cluster has the new password"
       command={({ role }) => ['db', 'change-passwords', ['-c', lastId(cluster)], ['--superuser', role]]}
     />
@@ -194,6 +211,7 @@ export function Passwords({ migration: { name, cluster, secure, creator } }: { m
   const needed = !!secure?.next?.includes('send-passwords')
   const again = !!secure?.rolesWritten
   const fileName = `${lastId(cluster)}-passwords.json`
+  const { newLogin, forget } = useNewLogins()
   const superuserStage = secure?.stages?.find(({ name }) => name === 'superuser')?.state
   const hadSuperuser = superuserStage === 'done' && !secure?.roles?.length // from before this migration
   const hasOwnSuperuser = useDatabase(cluster)?.hasSuperuser
@@ -274,7 +292,7 @@ export function Passwords({ migration: { name, cluster, secure, creator } }: { m
         { key: 'password', label: 'Its password', type: 'password', required: true, when: ({ role }) => !!role },
       ]}
       plan={async (values) => ({
-        ...complete(values, secure?.roles ?? []),
+        ...complete(values, secure?.roles ?? [], newLogin),
         grants: parseGrants(splitLines(values.grants)),
       })}
       showPlan={({ logins, added }) =>
@@ -285,17 +303,20 @@ export function Passwords({ migration: { name, cluster, secure, creator } }: { m
               : 'CSM continues with the roles. No password changes.'}
           </Text>
         ) : (
-          <SaveFirst fileName={fileName} logins={logins} added={added}>
+          // A file without the superuser must not take the name of the one that has it.
+          <SaveFirst fileName={logins.superuser ? fileName : `${added[0]}-${fileName}`} logins={logins} added={added}>
             CSM keeps no copy, and asks for this file again before it ends the default login.
           </SaveFirst>
         )
       }
-      body={({ role, password = '', keep }, { logins, grants }) => ({
+      body={({ source, role, password = '', keep }, { logins, grants }) => ({
         ...logins,
+        fromFile: source === 'file',
         grants,
         keep: splitList(keep),
         current: role ? { role, password } : undefined,
       })}
+      onDone={forget}
       doneText="The cluster has the passwords"
       command={({ applications, keep, grants }) => [
         'cluster',

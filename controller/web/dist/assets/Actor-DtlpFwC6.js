@@ -1,1 +1,0 @@
-import{Bl as e,Nl as t,Vs as n,at as r,di as i,il as a,it as o,j as s,za as c}from"./index-Ck9UdXvd.js";var l=e(t(),1),u=a();function d({actor:e}){let t=n(c,``,{whole:!0,enabled:s(i,`system/users`)}).data;return[e??[]].flat().map((e,n)=>{let i=t?.find(t=>t.subject===e);return u.jsxs(l.Fragment,{children:[n>0&&`, `,i?u.jsx(o,{name:i.name,children:r(e)}):r(e)]},e)})}export{d as t};

@@ -1,1 +1,0 @@
-import{et as e,il as t,tt as r}from"./index-Ck9UdXvd.js";import{n}from"./BundleTable-CAfPoyWG.js";var i=t();function a(){return i.jsx(e,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};

@@ -1,1 +1,0 @@
-import{Bl as e,Nl as t,il as n,rt as r}from"./index-Ck9UdXvd.js";var i=e(t(),1),a=n();function o({facts:e}){return a.jsx(`dl`,{className:r.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};

@@ -1,1 +1,0 @@
-import{Bl as e,Nl as t,il as n,wc as r}from"./index-Ck9UdXvd.js";var i=e(t(),1),a=n();function o({title:e,children:t}){let[n,o]=i.useState(!1);return a.jsxs(`details`,{open:n,onToggle:({currentTarget:e})=>o(e.open),children:[a.jsx(`summary`,{children:e}),n&&a.jsx(r,{gap:`xs`,mt:`xs`,pl:4,mah:480,tabIndex:0,style:{overflowY:`auto`},children:t})]})}export{o as t};

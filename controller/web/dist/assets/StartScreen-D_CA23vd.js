@@ -1,1 +1,0 @@
-import{$s as e,Bl as t,C as n,D as c,Nl as i,O as a,Rs as o,il as s,r}from"./index-Ck9UdXvd.js";var l=t(i(),1),u=s();function d(){let[t]=n().entries,i=`tenants/${c().current}`,s=t?.to===`/${i}`;return l.useLayoutEffect(()=>{s&&o.prefetchQuery(a(i))},[s,i]),t?u.jsx(e,{to:t.to,replace:!0}):u.jsx(r,{})}export{d as default};

@@ -1,1 +1,0 @@
-import{il as e,rt as t}from"./index-Ck9UdXvd.js";var n=e();function r({label:e,children:r}){return n.jsx(`ol`,{className:t.timeline,"aria-label":e,children:r})}function i({tone:e=`idle`,children:t}){return n.jsx(`li`,{"data-tone":e,children:t})}export{i as n,r as t};
