@@ -20,7 +20,6 @@ async function takeOver() {
 
 scenario('the cluster is adopted, and gets its previous certificates back', async () => {
   await ring.addCluster(page)
-  await submitByKeys(page, 'Add the names', {}, 'Add the names')
   await button(page, 'Adopt').waitFor()
   await lookTwice(page, 'adopt-ready')
   await submitByKeys(page, 'Adopt', { Reason }, 'Show the plan', 'Adopt')

@@ -123,7 +123,7 @@ scenario('a rotation to the third CA of a hierarchy pauses, resumes and rolls ba
 
   await submitByKeys(page, 'Roll back', { Reason }, 'Show the plan', 'Roll back')
   await lookTwice(page, 'ring-rotation-back')
-  await seeLater(history, 'Rolled back')
+  await seeLater(history.getByRole('row').filter({ hasText: 'CA rotation' }), 'Rolled back')
   await see(page, '3 nodes, signed by root')
   assert.deepEqual(await ring.servedIssuers(), before)
 })
