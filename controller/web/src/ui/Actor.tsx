@@ -9,10 +9,12 @@ export function Actor({ actor }: { actor: string | string[] | null | undefined }
   const users = useList(api.listUsers, '', { whole: true, enabled: useCan(api.getUser, 'system/users') }).data
   return [actor ?? []].flat().map((subject, i) => {
     const user = users?.find((user) => user.subject === subject)
+    // A subject is in lower case. That of another source also names the source.
+    const name = user?.source === 'local' ? user.username : actorName(subject)
     return (
       <Fragment key={subject}>
         {i > 0 && ', '}
-        {user ? <NameLink name={user.name}>{actorName(subject)}</NameLink> : actorName(subject)}
+        {user ? <NameLink name={user.name}>{name}</NameLink> : name}
       </Fragment>
     )
   })

@@ -16,7 +16,7 @@ import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { AddIssuer } from './CreateAuthority'
 import { CrossCertificates } from './CrossCertificates'
-import { describeAuthority, Hierarchy } from './Hierarchy'
+import { describeAuthority, Hierarchy, titleOfIssuer } from './Hierarchy'
 import { SignerSections } from './Signer'
 
 export default function AuthorityScreen() {
@@ -107,10 +107,10 @@ function Issuers({ issuers }: { issuers: Schemas['Issuer'][] }) {
       label="CA certificates"
       rows={issuers}
       columns={{
-        CA: ({ name, subject }) => (
+        CA: (issuer) => (
           <>
-            {lastId(name)}
-            <Note>{commonName(subject)}</Note>
+            {titleOfIssuer(issuer)}
+            <Note>{issuer.keys?.length ? commonName(issuer.subject) : lastId(issuer.name)}</Note>
           </>
         ),
         'SHA-256': ({ sha256 }) => <code>{sha256}</code>,

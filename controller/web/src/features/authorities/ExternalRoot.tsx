@@ -46,7 +46,7 @@ export function ExternalRoot({ tenant }: { tenant: string }) {
         </>
       }
     >
-      <Text c="dimmed">
+      <Text c="dimmed" mb={waiting.length > 0 ? 'md' : 0}>
         CSM makes the key of an issuing CA. Have your root sign the request, then install the certificate.
       </Text>
       {waiting.length > 0 && (

@@ -12,6 +12,9 @@ import { successorOf } from './signing'
 type Authority = Schemas['Authority']
 type Issuer = Schemas['Issuer']
 
+/** The ID of a CA outside CSM is a hash, so people know it only by its subject. */
+export const titleOfIssuer = ({ name, subject, keys }: Issuer) => (keys?.length ? lastId(name) : commonName(subject))
+
 export function describeAuthority({ displayName, algorithm, signatures }: Authority): string {
   return [displayName, algorithm, signatures === 'hybrid' && 'with post-quantum signatures'].filter(Boolean).join(' · ')
 }
@@ -70,12 +73,12 @@ function IssuerBox({ issuer, all }: { issuer: Issuer; all: Issuer[] }) {
     <div className={classes.box} data-state={successor ? 'replaced' : issuer.state}>
       <Group gap={8}>
         <Icon size={16} color="var(--link)" />
-        <Text fw={600}>{lastId(issuer.name)}</Text>
+        <Text fw={600}>{titleOfIssuer(issuer)}</Text>
         {issuer.state !== 'active' && <Status state={issuer.state} />}
         {successor && <Status tone="idle">Replaced by {lastId(successor.name)}</Status>}
       </Group>
       <Text size="xs" mt={2}>
-        {commonName(issuer.subject)}
+        {issuer.keys?.length ? commonName(issuer.subject) : null}
       </Text>
       <Note>
         {label(issuer.kind)} CA{issuer.region && ` for ${issuer.region}`} · expires <Time value={issuer.notAfter} />

@@ -1,1 +1,0 @@
-import{$ as e,Ba as t,Hs as n,Pl as r,Vl as i,al as a,fi as o,rt as s,st as c}from"./index-DNQ1GsG6.js";var l=i(r(),1),u=a();function d({actor:r}){let i=n(t,``,{whole:!0,enabled:s(o,`system/users`)}).data;return[r??[]].flat().map((t,n)=>{let r=i?.find(e=>e.subject===t);return u.jsxs(l.Fragment,{children:[n>0&&`, `,r?u.jsx(e,{name:r.name,children:c(t)}):c(t)]},t)})}export{d as t};
