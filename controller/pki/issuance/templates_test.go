@@ -255,6 +255,24 @@ func TestARuleThatStopsTheRenewalsOfNodesIsNotSet(t *testing.T) {
 	}
 }
 
+func TestARuleIsNotSetIfTheTimeRunsOutBeforeAllNodesAreTried(t *testing.T) {
+	w, books := ruled(t)
+	slow := func(context.Context, string) (policy.Node, error) {
+		w.log.Clock.Advance(10 * time.Millisecond)
+		return policy.Node{Name: "n1"}, nil
+	}
+	w.door = issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader,
+		issuance.Options{Rules: books, Facts: issuance.Facts{Ledger: w.ledger, Node: slow}})
+	r := w.nodeRequest(t, "")
+	for i := range 1001 { // one more than a page
+		r.RequestID, r.Node = fmt.Sprint(i), fmt.Sprint(node, i)
+		_, err := w.door.Issue(t.Context(), r)
+		must(t, err)
+	}
+
+	wantReason(t, w.set(t, rules.Policies, "names", 0, onlyCorp), "stops-renewals")
+}
+
 func TestTheCertificateOfAForgottenNodeHoldsUpNoRule(t *testing.T) {
 	w, books := ruled(t)
 	_, err := w.door.Issue(t.Context(), w.nodeRequest(t, "1"))

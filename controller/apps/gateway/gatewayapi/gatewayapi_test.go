@@ -1,6 +1,7 @@
 package gatewayapi
 
 import (
+	"log/slog"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
@@ -15,5 +16,18 @@ func TestARestartExplainsOnlyAGatewayWithoutARunningNode(t *testing.T) {
 		if got := restart.Explains(notReady(cluster+"/gateways/main", "the gateway is not ready", problem)); got != want {
 			t.Errorf("%s: got %t, want %t", problem, got, want)
 		}
+	}
+}
+
+func TestAHostedGatewayThatDoesNotExistIsNoWarning(t *testing.T) {
+	deleted := proxy.New(proxy.Options{Name: "tenants/default/clusters/prod/gateways/main", Logger: slog.New(slog.DiscardHandler)})
+	s := &service{proxies: []*proxy.Proxy{deleted}}
+
+	found, err := s.hostedConditions(t.Context())
+	if err != nil || len(found) != 1 {
+		t.Fatalf("got %v and the error %v, want one condition", found, err)
+	}
+	if got := found[0].Severity; got != health.Info {
+		t.Errorf("got the severity %s, want %s", got, health.Info)
 	}
 }
