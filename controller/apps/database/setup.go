@@ -217,7 +217,7 @@ func (s *Service) logInAsSuperuser(ctx context.Context, c Connection, instances 
 		conn, err := ringdb.Dial(contactPoint(i), login)
 		if ringdb.WrongPassword(err) {
 			return nil, nil, fault.New(fault.Refused, "superuser-refused", "Cassandra refuses this password of %q", request.Superuser).
-				Do("check the password, or name another role with --superuser")
+				Do("check the password, or name another role with --superuser").In("password")
 		} else if err != nil {
 			failure = fault.From(err).Do("check that the node runs with TLS for clients, and that the controllers reach its CQL port")
 			continue

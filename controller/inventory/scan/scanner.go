@@ -119,7 +119,8 @@ func (s *Scanner) checkAllowed(ctx context.Context, scan Scan) error {
 	}
 	refuse := func(what string) error {
 		return fault.New(fault.Refused, "range-not-allowed", "%s is outside the ranges that tenant %s may scan", what, scan.Tenant).
-			Do("`csm inventory scan ranges` lists them; a system administrator adds one with `csm inventory scan allow`")
+			Do("`csm inventory scan ranges` lists them; a system administrator adds one with `csm inventory scan allow`").
+			Via("allowScanRange", "system")
 	}
 	if len(ranges) == 0 {
 		return refuse(scan.From(0)[0])

@@ -265,7 +265,8 @@ func TestARuleIsNotSetIfTheTimeRunsOutBeforeAllNodesAreTried(t *testing.T) {
 		issuance.Options{Rules: books, Facts: issuance.Facts{Ledger: w.ledger, Node: slow}})
 	r := w.nodeRequest(t, "")
 	for i := range 1001 { // one more than a page
-		r.RequestID, r.Node = fmt.Sprint(i), fmt.Sprint(node, i)
+		w.log.Clock.Advance(2 * time.Minute) // a node gets 60 certificates an hour
+		r.RequestID = fmt.Sprint(i)
 		_, err := w.door.Issue(t.Context(), r)
 		must(t, err)
 	}

@@ -36,8 +36,6 @@ scenario('an administrator sees the statements before applying a file', async ()
 
 scenario('on a phone, a developer gets temporary access and ends it', async () => {
   await visit(developer, `/${tenant}/databases`)
-  await field(developer, 'Cluster').click()
-  await developer.getByRole('option', { name: 'prod' }).click()
   await developer.getByRole('link', { name: 'Temporary access' }).click()
   const fields = { 'Cassandra role': 'shop_reader', Reason: markup }
   const dialog = await act(developer, 'Request access', fields, 'Show the plan', 'Ask for approval')

@@ -58,6 +58,21 @@ scenario("an authority under a company's three CAs fits the page, and offers not
   await lookTwice(page, 'three-levels')
 })
 
+scenario('a used name marks its field, and a scan outside all ranges offers to allow one', async () => {
+  await visit(page, `/${tenant}/authorities`)
+  const dialog = await act(page, 'Create an authority', { Name: 'root' })
+  await dialog.locator('[type=submit]').click()
+  await see(dialog, 'Check “Name”')
+  await button(dialog, 'Cancel').click()
+
+  await visit(page, `/${tenant}/scans`)
+  await act(page, 'Create a scan', { Name: 'own', Ranges: '127.0.0.1' })
+  await dialog.locator('[type=submit]').click()
+  await button(dialog, 'Allow a range').waitFor()
+  assert.doesNotMatch(await dialog.innerText(), /csm inventory/)
+  await button(dialog, 'Cancel').click()
+})
+
 scenario('a refusal leads to the tab that has its remedy', async () => {
   await visit(page, `/${tenant}/applications`)
   const dialog = await act(page, 'Register an application', { Name: 'orders', 'Only this authority': 'gone' }, 'Register')

@@ -23,8 +23,10 @@ for (const path of screens) {
       const dialog = await act(page, label, {}, 'csm command')
       const command = await dialog.locator('pre').last().textContent()
       // csm refuses an unknown flag before it prints its help.
-      const help = execFileSync('sh', ['-c', `${process.env.CSM_PROGRAMS}/${command} --help`]).toString()
-      assert.doesNotMatch(help, /Available Commands/, command)
+      for (const part of command.split(/\s+&&\s+/)) {
+        const help = execFileSync('sh', ['-c', `${process.env.CSM_PROGRAMS}/${part} --help`]).toString()
+        assert.doesNotMatch(help, /Available Commands/, part)
+      }
       await checkAccessible(page)
       await page.keyboard.press('Escape')
       await dialog.waitFor({ state: 'detached' })

@@ -193,7 +193,7 @@ func (p *rowPlan) addNewSuperuser(l migration.RingLogin) (err error) {
 		return nil
 	case p.FromFile && p.isOutdated(l):
 		return fault.New(fault.Conflict, "passwords-outdated", "the superuser %q has another password than this file", l.Role).
-			Do("use the newest file of passwords. If it is lost, go on without a file, and CSM offers a new password")
+			Do("use the newest file of passwords. If it is lost, choose that in the browser, or move this file away for csm")
 	case p.WasOpen, isAlike && slices.Contains(p.Created, l.Role): // the password was lost, or changed in the ring
 		r.warning = fmt.Sprintf("the superuser %q had another password, which CSM has replaced with the one that you sent", l.Role)
 	case isAlike:

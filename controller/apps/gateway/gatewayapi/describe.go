@@ -103,7 +103,7 @@ func judge(g Gateway) (state, problem, remedy string, command *health.RemedyComm
 	switch {
 	case local == 0:
 		line := "csm gateway get " + gateway.ShortName(g.Name)
-		return stateNoNodes, "no node of the local data centre has a route",
+		return stateNoNodes, proxy.ErrNoRoute.Error(),
 			"enrol the nodes; `" + line + "` says why an enrolled one has no route", health.OpenCluster.Command(g.Name, line)
 	case unnamed > 0:
 		line := "csm rollout plan -c " + resource.Segment(g.Name, "clusters")

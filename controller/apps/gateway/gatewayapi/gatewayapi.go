@@ -119,11 +119,14 @@ func (s *service) hostedConditions(ctx context.Context) (found []health.Conditio
 	return found, nil
 }
 
-// notReady lets a restart explain only the lack of a running node.
+// notReady lets a restart explain only the lack of a running node, and a migration only that of a route.
 func notReady(name, what, problem string) health.Condition {
 	c := gatewayNotReady.On(name, "%s: %s", what, problem)
-	if problem == proxy.ErrNoNodeRuns.Error() {
+	switch problem {
+	case proxy.ErrNoNodeRuns.Error():
 		c.During = health.Interruption
+	case proxy.ErrNoRoute.Error():
+		c.During = health.SettingsChange
 	}
 	return c
 }

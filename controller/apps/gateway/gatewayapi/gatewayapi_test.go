@@ -19,6 +19,17 @@ func TestARestartExplainsOnlyAGatewayWithoutARunningNode(t *testing.T) {
 	}
 }
 
+func TestAMigrationExplainsAGatewayWithoutARoute(t *testing.T) {
+	const cluster = "tenants/default/clusters/prod"
+	c := notReady(cluster+"/gateways/main", "the gateway is not ready", proxy.ErrNoRoute.Error())
+
+	for step, want := range map[health.Step]bool{health.SettingsChange: true, health.Interruption: false} {
+		if got := (health.Steps{cluster: step}).Explains(c); got != want {
+			t.Errorf("step %b: got %t, want %t", step, got, want)
+		}
+	}
+}
+
 func TestAHostedGatewayThatDoesNotExistIsNoWarning(t *testing.T) {
 	deleted := proxy.New(proxy.Options{Name: "tenants/default/clusters/prod/gateways/main", Logger: slog.New(slog.DiscardHandler)})
 	s := &service{proxies: []*proxy.Proxy{deleted}}

@@ -103,6 +103,9 @@ func (p *Proxy) Follow(ctx context.Context) error {
 // ErrNoGateway means that the proxy has no routes at all.
 var ErrNoGateway = errors.New("the gateway does not exist, or no controller has answered yet")
 
+// ErrNoRoute means that no node can take clients through the gateway, for example because none has TLS for them yet.
+var ErrNoRoute = errors.New("no node of the local data centre has a route")
+
 // ErrNoNodeRuns means that the gateway is sound, and lacks only a running Cassandra.
 var ErrNoNodeRuns = errors.New("no node of the local data centre runs")
 
@@ -113,7 +116,7 @@ func (p *Proxy) Ready() error {
 	case r.Host == "":
 		return ErrNoGateway
 	case len(r.contactPoints) == 0:
-		return errors.New("no node of the local data centre has a route")
+		return ErrNoRoute
 	case !r.contactPoints[0].Running:
 		return ErrNoNodeRuns
 	case r.contactPoints[0].LacksName:

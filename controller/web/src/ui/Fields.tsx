@@ -102,9 +102,17 @@ function FieldInput({ field, first, error, value, values, onChange }: InputProps
   return <TextInput {...props} placeholder={placeholder} type={type} min={type && 0} />
 }
 
+/** The reasons with which the controller refuses to create a second resource of one name. */
+const usedName = /^((authority|bundle|channel|cluster|gateway|review|scan|tenant|user)-)?exists$/
+
 /** What a refusal says about the visible fields, by their keys. */
 export function mistakesOf(error: unknown, fields: Field[], values: Values): Values {
   if (!(error instanceof Problem)) return {}
+  if (usedName.test(error.reason)) {
+    const name = ['id', 'username'].find((key) => key in values)
+    if (name) return { [name]: capitalize(error.message) }
+  }
+
   const wrong = fields.filter(({ key, member = key }) => key in values && error.fields[member])
   return Object.fromEntries(wrong.map(({ key, member = key }) => [key, capitalize(error.fields[member] ?? '')]))
 }

@@ -41,11 +41,13 @@ export function Notice({ tone, title, role, children }: NoticeProps) {
 /** What failed, what to do next, and where the manual explains it. */
 export function ProblemNotice({ error, onRetry }: { error: Error; onRetry?: () => unknown }) {
   const problem = error instanceof Problem ? error : undefined
-  const remedy = problem?.remedy && (
+  const text = problem?.remedy && (
     <Text>
       <Prose text={problem.remedy} />
     </Text>
   )
+  // Where a screen's resource is missing, the remedy is a command that lists or creates it. The screen's links do that.
+  const remedy = text && onRetry && problem?.status === 404 ? <Fold title="Details">{text}</Fold> : text
   if (problem?.approval) {
     return (
       <Notice tone="busy" role="status" title="A second person must approve this">

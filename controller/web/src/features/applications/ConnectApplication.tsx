@@ -156,7 +156,7 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
       run={connect}
       doneText="Now download the file"
       command={(values) => {
-        const grant = (keyspace?: string): Word[] => [
+        const grant = (keyspace: string): Word[] => [
           'db',
           'grant',
           ['-c', values.cluster],
@@ -164,8 +164,13 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
           ['--keyspace', keyspace],
           ['--permission', values.rights],
         ]
-        const [first, ...others] = splitList(values.keyspaces)
-        return [...grant(first), ...others.flatMap((keyspace) => [andThen, ...grant(keyspace)])]
+        const owners = splitLines(values.owners).map((owner): Word => ['--owner', owner])
+        const steps: Word[][] = [
+          ...(application ? [] : [['app', 'create', idOf(values) || 'NAME', ...owners]]),
+          ...splitList(values.keyspaces).map(grant),
+          ['bundle', 'create', idOf(values) || 'NAME', ['-c', values.cluster]],
+        ]
+        return steps.flatMap((step) => [andThen, ...step]).slice(1)
       }}
     />
   )

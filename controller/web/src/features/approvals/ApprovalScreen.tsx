@@ -71,6 +71,7 @@ function Decisions({ approval }: { approval: Approval }) {
   const own = requester === actor || requester === subject
   const decision = (verb: string) => ({
     name,
+    knownAs: titleOf(approval),
     title: `${label(verb)}: ${titleOf(approval)}`,
     body: ({ reason }: { reason?: string }) => ({ reason }),
     command: ({ reason }: { reason?: string }) => [

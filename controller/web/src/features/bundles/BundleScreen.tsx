@@ -110,7 +110,7 @@ function Connect({ name }: { name: string }) {
   return (
     <Section
       title="Connect"
-      description={direct ? 'This file names no gateway, so the code connects straight to the nodes.' : undefined}
+      description={direct ? 'No gateway serves this file, so the code connects straight to the nodes.' : undefined}
     >
       <Loaded query={query}>
         {(connection) => <Snippets snippets={snippetsOf(`secure-connect-${lastId(name)}.zip`, connection)} />}

@@ -53,6 +53,8 @@ export default function ClusterScreen() {
 
   const nodes = useList(api.listNodes, name, { whole: true, follows: [name] })
   const members = nodes.data?.filter(({ state }) => state !== 'revoked')
+  const joined = members?.filter(({ state }) => state !== 'pending')
+  const invited = (members?.length ?? 0) - (joined?.length ?? 0)
   const managed = !!members?.some((node) => !needsSetup(node))
   const idle = !migration && !rollout && !rotation && cluster?.state !== 'released'
   const isAdopted = rotation?.kind === 'takeover' && rotation.phase === 'reissued'
@@ -75,7 +77,8 @@ export default function ClusterScreen() {
       description={
         cluster && (
           <>
-            {count(cluster.nodes, 'node')}, {describeSigning(cluster.authority, members, rotation)} by{' '}
+            {count(cluster.nodes - invited, 'node')}
+            {invited > 0 && ` and ${invited} not joined`}, {describeSigning(cluster.authority, joined, rotation)} by{' '}
             <NameLink name={cluster.authority} /> · <NameLink name={`${name}/readiness`}>Readiness</NameLink> ·{' '}
             <NameLink name={`${name}/database`}>Database</NameLink> ·{' '}
             <NameLink name={`${name}/pushTargets`}>Push over SSH</NameLink>
@@ -105,7 +108,9 @@ export default function ClusterScreen() {
         )
       }
     >
-      {cluster && !loading && <ClusterVerdict summary={summary} cause={leading ?? alone} busy={!idle || !!guided} />}
+      {cluster && !loading && (
+        <ClusterVerdict summary={summary} cause={leading ?? alone} busy={!idle} guided={!!guided} />
+      )}
       {!query.error && !cluster ? null : (
         <Loaded query={query}>
           {({ frozen, conditions }) => (

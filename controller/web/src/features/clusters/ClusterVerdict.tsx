@@ -43,12 +43,14 @@ interface Props {
   summary?: Summary
   /** The findings behind the verdict. */
   cause?: Cause
-  /** A guide or a running change below has the next button. */
+  /** A running change below has the next button. */
   busy: boolean
+  /** The guide below has the button for the remedy. */
+  guided: boolean
 }
 
 /** The answer to "is this cluster fine?", and the one thing to do about it. */
-export function ClusterVerdict({ summary, cause, busy }: Props) {
+export function ClusterVerdict({ summary, cause, busy, guided }: Props) {
   const { state, title, text, tone } = verdictOf(summary)
   const tenant = useTenant()
   const Icon = icons[state] ?? ShieldQuestion
@@ -67,7 +69,7 @@ export function ClusterVerdict({ summary, cause, busy }: Props) {
           )}
           <Others findings={others} />
         </Stack>
-        {finding && !busy && <RemedyButton primary command={finding.command} />}
+        {finding && !busy && !guided && <RemedyButton primary command={finding.command} />}
         {summary && (
           <ConnectApplication tenant={tenant} cluster={summary.cluster} hidden={busy || state !== 'secured'} />
         )}

@@ -1,7 +1,7 @@
 import { api, useRead } from '@/api'
 import { useScreenName } from '@/app/location'
 import { DownloadBundle } from '@/features/bundles/BundleActions'
-import { ancestor, lastId } from '@/text/names'
+import { actorName, ancestor, lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { Actor } from '@/ui/Actor'
 import { Facts } from '@/ui/Facts'
@@ -22,7 +22,7 @@ export default function RequestScreen() {
   const bundle = useRead(api.getBundle, query.data?.bundle, { enabled: !!query.data?.bundle }).data
   return (
     <Page
-      title={`Temporary access ${lastId(name)}`}
+      title={query.data ? `${query.data.role} for ${actorName(query.data.requester)}` : 'Temporary access'}
       parent={{ label: `Temporary access to ${cluster.id}`, name: `${cluster.name}/accessRequests` }}
       status={query.data && <RoleStatus of={query.data} />}
       actions={

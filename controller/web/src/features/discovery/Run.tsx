@@ -1,4 +1,5 @@
 import { api, type Schemas } from '@/api'
+import { count } from '@/text/format'
 import { lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { Note } from '@/ui/Page'
@@ -14,6 +15,10 @@ export function LastRun({ scan: { runs, hosts } }: { scan: Schemas['Scan'] }) {
       <Status state={run.state} tone={tones[run.state]} />
       <Note>
         {run.outdated ? 'With earlier targets' : `${run.hostsDone} of ${hosts} hosts`}, {run.openPorts} open ports
+        {run.managedHosts
+          ? `; ${count(run.managedHosts, 'host')} with an agent, whose Cassandra ports are not scanned`
+          : ''}
+        {run.skippedHosts ? `; ${count(run.skippedHosts, 'host')} skipped` : ''}
         {run.missedPorts ? `, ${run.missedPorts} missed` : ''}
         {run.incompletePorts ? `, ${run.incompletePorts} incomplete` : ''}
       </Note>

@@ -27,7 +27,10 @@ const steps = [
 // NODES stands for the nodes that are behind.
 const stages: Record<Stage, [step: number, text: string]> = {
   empty: [0, 'Add every node of the cluster below. Each gets one command to paste.'],
-  join: [0, 'Waiting for NODES to join. If a command is lost or expired, “Add nodes” makes a new one.'],
+  join: [
+    0,
+    'Waiting for NODES to join. If a command is lost or expired, “Add nodes” makes a new one. If a node will not come, choose “Forget” on its page.',
+  ],
   connect: [0, 'Waiting for the agent of NODES to connect. `csm-agent status` on the node says why it cannot.'],
   blocked: [1, 'Correct the blockers on NODES. This page follows the agents’ reports.'],
   names: [1, 'The new certificates of NODES would lack names that are in use today.'],

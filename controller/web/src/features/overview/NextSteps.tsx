@@ -120,7 +120,7 @@ interface AdviceProps {
 export function Advice({ finding, consequences = [], said }: AdviceProps) {
   const { subject, message, next, command, runbook, waitsFor } = finding
   const remedy = remedyOf(command, useTenant())
-  const byHand = !!waitsFor || !remedy || remedy.operation.method === 'GET'
+  const byHand = !remedy || (remedy.operation.method === 'GET' && !waitsFor)
   const page = runbook && /\/docs\/(.*)\.md/.exec(runbook)?.[1]
 
   const isCommand = next === command?.line

@@ -29,6 +29,7 @@ function listOf(collection: string): Screen {
 // The controller's platform/health/actions.go lists the operations. The default screen is that of the resource.
 const buttons: Partial<Record<OperationId, Button>> = {
   acceptPort: [api.acceptPort, 'Accept the port'],
+  allowScanRange: [api.allowScanRange, 'Allow a range', listOf('scans')],
   applyDatabase: [api.applyDatabase, 'Apply the roles', database],
   createAuthority: [api.createAuthority, 'Create an authority', listOf('authorities')],
   createBackup: [api.createBackup, 'Back up now', backups],
