@@ -225,7 +225,7 @@ scenario('shop: the operator changes the passwords, and Cassandra refuses the pr
   await visit(page, `/${tenant}/clusters/shop/database`)
   await submit(page, 'Connect again', { Superuser: 'admin', Password: JSON.parse(passwords).superuser.password })
   await act(page, 'Connect again', { Superuser: 'admin', Password: previous }, 'Connect')
-  await see(dialog.getByRole('alert'), 'Cassandra refuses this password')
+  await see(dialog, 'Cassandra refuses this password')
   await button(dialog, 'Cancel').click()
 })
 

@@ -1,5 +1,6 @@
 import { useDocumentVisibility } from '@mantine/hooks'
-import { useEffect, useState } from 'react'
+import { useEffect, useEffectEvent, useState } from 'react'
+import { isWithin } from '@/text/names'
 import { noteAge, onAgeChange } from './age'
 import { call, sessionChanges } from './client'
 import { whoami } from './generated/operations'
@@ -25,17 +26,24 @@ async function checkSession() {
   }
 }
 
-/** Which changes in the open tenant the stream shows to the user. A developer sees only those of their applications. */
-export type Events = 'all' | 'some' | 'none'
-
 const pollEvery = 5000
 
-/** Keeps all queries current while the tab is visible. A hidden tab costs the controller nothing. */
-export function useLiveUpdates(events: Events, grants: unknown): Connection {
+/**
+ * Keeps all queries current while the tab is visible. A hidden tab costs the controller nothing.
+ * `watched` are the scopes whose changes the stream shows to the user. A developer has only their applications there.
+ */
+export function useLiveUpdates(watched: string[], tenant: string, grants: unknown): Connection {
   const visible = useDocumentVisibility() === 'visible'
-  const streamed = useStream(visible && events !== 'none')
-  const polled = usePolling(visible, events !== 'all', JSON.stringify(grants))
-  return events === 'none' ? polled : streamed
+  const isStreamed = (name: string) => watched.some((scope) => scope === 'system' || isWithin(name, scope))
+  const streamed = useStream(visible && watched.length > 0)
+
+  // Few users may see a change of their own roles in the stream, so everyone asks.
+  const polled = usePolling(visible, async () => {
+    const now = await checkSession()
+    if (JSON.stringify(now.grants) !== JSON.stringify(grants)) readUserAgain()
+    if (!isStreamed(tenant)) await refreshExcept(isStreamed)
+  })
+  return watched.length > 0 ? streamed : polled
 }
 
 function useStream(isOn: boolean): Connection {
@@ -57,9 +65,9 @@ function useStream(isOn: boolean): Connection {
   return connection
 }
 
-/** Asks for what the stream hides. Few users may see a change of their own roles there, and some see no change at all. */
-function usePolling(isOn: boolean, withData: boolean, knownGrants: string): Connection {
+function usePolling(isOn: boolean, ask: () => Promise<void>): Connection {
   const [lostSince, setLostSince] = useState<string>()
+  const askNow = useEffectEvent(ask)
   useEffect(() => {
     if (!isOn) return
     let lastAnswer = new Date()
@@ -69,27 +77,28 @@ function usePolling(isOn: boolean, withData: boolean, knownGrants: string): Conn
       if (isAsking) return
       isAsking = true
       try {
-        const { grants } = await checkSession()
+        await askNow()
         lastAnswer = new Date()
         setLostSince(undefined)
-        if (JSON.stringify(grants) !== knownGrants) readUserAgain()
-        if (withData) await refreshPermitted()
       } catch {
-        setLostSince((since) => since ?? lastAnswer.toISOString())
+        setLostSince(lastAnswer.toISOString())
       }
       isAsking = false
     }
     const timer = setInterval(poll, pollEvery)
     return () => clearInterval(timer)
-  }, [isOn, withData, knownGrants])
+  }, [isOn])
   return lostSince ? { state: 'lost', since: lostSince } : { state: 'live' }
 }
 
-/** Each repeat of a refused request would add a line to the audit log. */
-function refreshPermitted() {
+/** It also leaves out what the controller has refused, because each repeat would add a line to the audit log. */
+function refreshExcept(isStreamed: (name: string) => boolean) {
   return queryClient.invalidateQueries({
-    predicate: ({ meta, queryKey, state: { error } }) =>
-      !!meta?.follows && queryKey[0] !== 'session' && !(error instanceof Problem && error.status === 403),
+    predicate: ({ meta, queryKey, state: { error } }) => {
+      const [own] = (meta?.follows as string[] | undefined) ?? []
+      if (own === undefined || queryKey[0] === 'session') return false
+      return !isStreamed(own) && !(error instanceof Problem && !error.temporary)
+    },
   })
 }
 

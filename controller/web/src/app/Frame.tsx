@@ -4,7 +4,7 @@ import { Outlet, useLocation, useRouter } from '@tanstack/react-router'
 import { useEffect, useRef } from 'react'
 import { useLiveUpdates } from '@/api/live'
 import { useIdleLogout } from '@/session/idle'
-import { eventsOf, hasRole } from '@/session/permissions'
+import { hasRole, scopesOf } from '@/session/permissions'
 import { SessionGate } from '@/session/SessionGate'
 import { useUser } from '@/session/session'
 import { useTenants } from '@/session/tenants'
@@ -32,7 +32,7 @@ function Shell() {
   const [menuOpen, { toggle, close }] = useDisclosure()
   const user = useUser()
   const needsRole = useLocation({ select: ({ pathname }) => !/^\/(account|manual)(\/|$)/.test(pathname) })
-  const connection = useLiveUpdates(eventsOf(user, `tenants/${useTenants().current}`), user.grants)
+  const connection = useLiveUpdates(scopesOf(user, 'event:watch'), `tenants/${useTenants().current}`, user.grants)
   useIdleLogout()
   useKeptFocus()
   const router = useRouter()

@@ -1,12 +1,11 @@
 import type { Operation } from '@/api'
-import type { Events } from '@/api/live'
 import { targetOf } from '@/api/operation'
 import { ancestor, isWithin } from '@/text/names'
 import { type User, useUser } from './session'
 
 // These checks only decide what to offer. The controller decides again for each request.
 
-function scopesOf(user: User, permission: string): string[] {
+export function scopesOf(user: User, permission: string): string[] {
   return (user.grants ?? []).filter((grant) => grant.permissions?.includes(permission)).map((grant) => grant.scope)
 }
 
@@ -31,11 +30,6 @@ export function can(user: User, operation: Operation, name: string | undefined, 
 /** Whether the user has a permission that the controller has named, on a resource. */
 export function hasPermission(user: User, permission: string, name: string): boolean {
   return scopesOf(user, permission).some((scope) => scope === 'system' || isWithin(name, scope))
-}
-
-export function eventsOf(user: User, tenant: string): Events {
-  if (hasPermission(user, 'event:watch', tenant)) return 'all'
-  return scopesOf(user, 'event:watch').length > 0 ? 'some' : 'none'
 }
 
 /** A developer has a role even before an application gives it any permission. */

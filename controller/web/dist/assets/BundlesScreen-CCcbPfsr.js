@@ -1,1 +1,0 @@
-import{X as e,Y as t,al as r}from"./index-CoQxEhy7.js";import{n}from"./BundleTable-DRjK4GYe.js";var i=r();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(e,{children:i.jsx(n,{})})})}export{a as default};
