@@ -14,27 +14,12 @@ import { saveFile } from '@/ui/download'
 import type { Values } from '@/ui/Fields'
 import { FileField } from '@/ui/form/FileField'
 import { Notice } from '@/ui/Notice'
+import { createNewLogins, type NewLogin } from './newLogins'
 import { parseGrants } from './parseGrants'
 
 type Logins = Pick<Schemas['RingLogins'], 'superuser' | 'applications'>
 
-type NewLogin = (role: string) => { role: string; password: string }
-
-function randomPassword() {
-  const bytes = crypto.getRandomValues(new Uint8Array(16))
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
-}
-
-/** A role keeps its new password until the cluster has it, so a file that was saved before “Back” stays right. */
-function useNewLogins() {
-  const [made] = useState(() => new Map<string, string>())
-  const newLogin: NewLogin = (role) => {
-    const password = made.get(role) ?? randomPassword()
-    made.set(role, password)
-    return { role, password }
-  }
-  return { newLogin, forget: () => made.clear() }
-}
+const useNewLogins = () => useState(createNewLogins)[0]
 
 function readLogins(file: string): Logins {
   try {
@@ -53,7 +38,7 @@ function complete({ file, superuser, applications }: Values, written: string[], 
   const roles = splitList(applications).filter((role) => !known.includes(role))
   const logins = {
     superuser: superuser ? newLogin(superuser) : saved.superuser,
-    applications: [...(saved.applications ?? []), ...roles.map(newLogin)],
+    applications: [...(saved.applications ?? []), ...roles.map((role) => newLogin(role))],
   }
   return { logins, added: superuser ? [superuser, ...roles] : roles }
 }
@@ -109,8 +94,8 @@ function withNewPasswords({ file = '' }: Values, newLogin: NewLogin) {
   if (!superuser) throw new Error('file: it has no superuser’s password')
 
   const logins = {
-    superuser: newLogin(superuser.role),
-    applications: (applications ?? []).map(({ role }) => newLogin(role)),
+    superuser: newLogin(superuser.role, superuser.password),
+    applications: (applications ?? []).map(({ role, password }) => newLogin(role, password)),
   }
   return { present: superuser, logins, changed: [...logins.applications, logins.superuser] }
 }

@@ -1,1 +1,0 @@
-import{X as e,Y as t,al as r}from"./index-BJxX8LQM.js";import{n}from"./BundleTable-CnbXas1D.js";var i=r();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(e,{children:i.jsx(n,{})})})}export{a as default};

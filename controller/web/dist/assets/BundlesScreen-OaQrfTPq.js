@@ -1,0 +1,1 @@
+import{X as e,Y as t,al as r}from"./index-CprVdn6S.js";import{n}from"./BundleTable-CsKiaM1Z.js";var i=r();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(e,{children:i.jsx(n,{})})})}export{a as default};

@@ -1,1 +1,0 @@
-import{Pl as e,Q as t,Vl as n,al as r}from"./index-BJxX8LQM.js";var i=n(e(),1),a=r();function o({facts:e}){return a.jsx(`dl`,{className:t.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};

@@ -1,1 +1,0 @@
-import{C as e,D as t,O as n,Pl as s,Vl as i,al as a,ec as o,r,zs as c}from"./index-BJxX8LQM.js";var l=i(s(),1),u=a();function d(){let[s]=e().entries,i=`tenants/${t().current}`,a=s?.to===`/${i}`;return l.useLayoutEffect(()=>{a&&c.prefetchQuery(n(i))},[a,i]),s?u.jsx(o,{to:s.to,replace:!0}):u.jsx(r,{})}export{d as default};

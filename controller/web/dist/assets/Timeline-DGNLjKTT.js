@@ -1,1 +1,0 @@
-import{Q as e,al as t}from"./index-BJxX8LQM.js";var n=t();function r({label:t,children:r}){return n.jsx(`ol`,{className:e.timeline,"aria-label":t,children:r})}function i({tone:e=`idle`,children:t}){return n.jsx(`li`,{"data-tone":e,children:t})}export{i as n,r as t};
