@@ -33,6 +33,7 @@ type passwordFolder struct {
 // newPasswordFolder has a cluster whose node accepts TLS already, so that a run needs the passwords at once.
 func newPasswordFolder(t *testing.T) passwordFolder {
 	w, hooks := resttest.New(t, nil), &sync.Map{}
+	controller := w.Handler // the world drops its own at cleanup, while an interrupted request may still run
 	w.Server.Config.Handler = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		_, verb, _ := strings.Cut(r.URL.Path, ":")
 		if hook, found := hooks.LoadAndDelete(verb); found {
@@ -44,7 +45,7 @@ func newPasswordFolder(t *testing.T) passwordFolder {
 			out.WriteHeader(http.StatusBadRequest)
 			return
 		}
-		w.Handler.ServeHTTP(out, r)
+		controller.ServeHTTP(out, r)
 	})
 
 	agent := w.Join(w.Cluster("prod"), "n1")

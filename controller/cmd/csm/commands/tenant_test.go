@@ -194,11 +194,11 @@ func TestQuotasAndTheRateLimitHoldForOneTenant(t *testing.T) {
 
 	u.ok(u.run("tenant", "set-quota", "acme", "--max-requests-per-second", "1"))
 	for range 5 {
-		u.ok(u.run("ca", "list", "-T", "acme"))
+		u.ok(u.run("bundle", "list", "-T", "acme"))
 	}
-	u.says(3, u.run("ca", "list", "-T", "acme"), "limit of requests per second")
-	u.ok(u.run("ca", "list"))
+	u.says(3, u.run("bundle", "list", "-T", "acme"), "limit of requests per second")
+	u.ok(u.run("bundle", "list"))
 	u.ok(u.run("tenant", "get", "acme"))
 	u.w.Pass(time.Second)
-	u.ok(u.run("ca", "list", "-T", "acme"))
+	u.ok(u.run("bundle", "list", "-T", "acme"))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -42,10 +43,14 @@ func caList(a *cli.App) *cobra.Command {
 
 // sayWaitingRequests adds to a list that is whole without it, so a role that may not read requests gets no error.
 func sayWaitingRequests(s *cli.Session) {
-	requests, _, _, _ := cli.List(s, op.ListIssuerRequests(s.TenantName()), 0)
+	requests, _, _, err := cli.List(s, op.ListIssuerRequests(s.TenantName()), 0)
+	if err != nil && !fault.Is(err, fault.Refused) && !fault.Is(err, fault.NotFound) {
+		s.Warn([]string{"failed to list the requests that wait for an external CA: " + err.Error()})
+	}
+
 	for _, r := range requests {
 		ca := resource.Segment(r.Name, "authorities")
-		s.Say("the request for %s in %s waits for its answer: csm ca install %s --chain FILE", ca, r.Region, ca)
+		s.Say("the request for %s in %s waits for its answer: csm ca install %s --chain FILE -T %s", ca, r.Region, ca, s.Target.Tenant)
 	}
 }
 
