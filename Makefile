@@ -116,15 +116,15 @@ run: ## secure a real Cassandra ring under load, and renew a certificate after t
 TEST  = $(GO) test -vet=off
 FIXED = RAPID_SEED=$${RAPID_SEED:-1}
 # The tiers are described in CONTRIBUTING.md. test-slow runs all of IN_PROCESS but CORE.
-IN_PROCESS = ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./packaging/... ./test/checks/... \
+IN_PROCESS = ./agent/... ./controller/... ./shared/... ./protocol/... ./packaging/... ./test/checks/... \
 	./test/cmd/... ./test/harness/... ./test/faults ./test/model/placement ./test/model/mutants ./test/model/replicas \
 	./test/model/securing ./test/interop/conformance
 # make test takes the core: what a certificate passes from its CA to Cassandra's ports, securing, and the replicated state.
 CORE = $(addprefix ./agent/,cassandra/... connection guard join links node/... probe relaunch restart selfcheck setup state supervisor survey yamledit) \
 	$(addprefix ./controller/fleet/,. agentapi migration/canary move protection ring rollout rotation/phases) \
 	$(addprefix ./controller/,pki/authority pki/issuance pki/revocation platform/consensus/wal platform/state access/rbac) \
-	$(addprefix ./shared/,algorithm atomicfile certificate identity keystore tlschange validation) \
-	./internal/cql ./internal/jmx ./internal/probe ./internal/topology ./test/checks/documents
+	$(addprefix ./shared/,pki/algorithm host/atomicfile pki/certificate pki/identity pki/keystore cassandra/tlschange pki/validation) \
+	./shared/cassandra/cql ./shared/cassandra/jmx ./shared/cassandra/probe ./shared/cassandra/topology ./test/checks/documents
 TESTED = $(GO) list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}'
 QUICK  = $$($(TESTED) $(CORE))
 SLOW   = $$($(TESTED) $(IN_PROCESS) | grep -vxF "$$($(TESTED) $(CORE) ./test/checks/alerts)")
@@ -236,7 +236,7 @@ test-deploy:
 RACE_FEATURES = platform/events platform/jobs platform/stored/... keys/tlstickets keys/hsm/hsmlog keys/keyring/localkek ledger/outbox \
 	access/login access/approval access/trustrule pki/issuance/signqueue pki/issuance/serverkeys pki/revocation/... fleet/routing \
 	apps/database apps/gateway/proxy inventory/scan/... inventory/compliance ops/notify/... ops/drill/simulate
-RACE = $(addprefix ./controller/,$(RACE_FEATURES)) ./internal/... ./shared/... ./protocol/bounds ./agent/node/... ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
+RACE = $(addprefix ./controller/,$(RACE_FEATURES)) ./shared/... ./agent/node/... ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
 	./controller/platform/consensus/wal
 
 race: ## the race detector over the packages that are quick under it
@@ -323,7 +323,7 @@ diagrams: ## draw docs/images/*.svg from their .dot files (needs Graphviz; a tes
 	done
 
 # docs/bench.md describes one build: the last commit that changed the programs.
-BENCH = $(BIN)/bench -bin $(BIN) -page docs/bench.md -build $$(git log -1 --format=%h --abbrev=8 -- agent controller internal protocol shared go.mod)
+BENCH = $(BIN)/bench -bin $(BIN) -page docs/bench.md -build $$(git log -1 --format=%h --abbrev=8 -- agent controller protocol shared go.mod)
 
 bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.json (ONLY=scan,web: only these parts)
 	@mkdir -p $(BIN)

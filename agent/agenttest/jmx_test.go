@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 func TestRemoteJMXClientsAreSeenBeforeAClusterIsSecured(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 func TestAnUnreadableConfigurationIsAnObstacleUntilItIsRepaired(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/protocol/bounds"
+	"github.com/cassandra-security-manager/csm/shared/bounds"
 )
 
 func must(t testing.TB, err error) {

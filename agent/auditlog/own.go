@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // maxOwnAttempts bounds the attempts whose entries never came, as on a node without an audit log.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestAnOwnAttemptExcusesOnlyItsOwnEntry(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // Cassandra deletes the oldest audit files above max_log_size. It counts each by its length, which starts at auditFileSize however

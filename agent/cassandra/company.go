@@ -4,9 +4,9 @@ import (
 	"crypto/x509"
 
 	"github.com/cassandra-security-manager/csm/agent/company"
-	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/servedchain"
 )
 
 // UseCompany sets Store.Company of the store that serves only CQL. No other store may hold a certificate of another CA.

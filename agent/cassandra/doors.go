@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/podconfig"
-	"github.com/cassandra-security-manager/csm/shared/release"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/podconfig"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // EnvFile returns the path of cassandra-env.sh.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestGuardrailsAndAuditRetentionAreStated(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/shared/keystore"
-	"github.com/cassandra-security-manager/csm/shared/release"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // findingsOf reports problems with a section's files. It skips a truststore that Cassandra does not load.

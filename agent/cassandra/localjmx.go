@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/podconfig"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/podconfig"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // JMXRecordSuffix ends the name of a file beside cassandra-env.sh. It stands in for CSM's line where JMX is closed without that

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/agent/supervisor"
-	"github.com/cassandra-security-manager/csm/internal/paths"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/paths"
 )
 
 const configName = "cassandra.yaml"

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
-	"github.com/cassandra-security-manager/csm/internal/paths"
-	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/paths"
+	"github.com/cassandra-security-manager/csm/shared/host/shell"
 )
 
 // MovedCode is the finding, and the reason of the fault, for a node whose Cassandra runs with another cassandra.yaml.

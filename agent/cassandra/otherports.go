@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
-	"github.com/cassandra-security-manager/csm/internal/listener"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // secondCQLOption moves TLS to a port of its own, and leaves native_transport_port in plaintext (NativeTransportService, up to 5.0).

@@ -3,7 +3,7 @@ package cassandra
 import (
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // overlooked reports certificates in a PEM store that Cassandra silently skips. The others work, so the problem stays

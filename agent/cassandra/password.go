@@ -3,7 +3,7 @@ package cassandra
 import (
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 func (x *sectionReader) paths() {

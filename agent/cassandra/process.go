@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
-	"github.com/cassandra-security-manager/csm/internal/paths"
+	"github.com/cassandra-security-manager/csm/shared/host/paths"
 )
 
 // Process is a running Cassandra as the process table or its JVM describes it.

@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
-	"github.com/cassandra-security-manager/csm/internal/paths"
+	"github.com/cassandra-security-manager/csm/shared/host/paths"
 )
 
 // Properties of the JVM's default TLS context, which JMX uses.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
-	"github.com/cassandra-security-manager/csm/shared/release"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // Options of both TLS sections in 4.0 to 6.0 (EncryptionOptions.java), and those of one section alone.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
-	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // publicBySnitch names the class that sets the broadcast address to the host's public one, whatever cassandra.yaml says; empty when

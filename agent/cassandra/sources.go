@@ -4,7 +4,7 @@ import (
 	"crypto/x509"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // VerifiedSources returns the source addresses of links that peers compare with the certificate of a store today. A source

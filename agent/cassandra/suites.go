@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 	"github.com/cassandra-security-manager/csm/agent/probe"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // KeyAlgorithm is the kind of key to make for this store when the controller asks for wanted.

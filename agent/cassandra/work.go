@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // maxWorks is the protocol's limit on the running operations in one report.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/peerca"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/peerca"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 func TestEachStoreIsComparedWithItsOwnKindOfCA(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/safety/safetytest"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety/safetytest"
 )
 
 func TestInspectReportsLoginsAndPermissionsThatAreOff(t *testing.T) {

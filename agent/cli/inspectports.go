@@ -8,8 +8,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/observe"
-	"github.com/cassandra-security-manager/csm/internal/listener"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
 )
 
 // inspectedPorts are the ports of the running Cassandra, and those that its next start would open.

@@ -11,10 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node"
-	"github.com/cassandra-security-manager/csm/internal/safety"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
-	"github.com/cassandra-security-manager/csm/shared/scan"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
+	"github.com/cassandra-security-manager/csm/shared/pki/scan"
 )
 
 // report rates this node alone, with the same facts and wording that the controllers use for a whole ring.

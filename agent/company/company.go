@@ -20,10 +20,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/servedchain"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/servedchain"
 )
 
 // A rollback needs the previous entry of each list, so the file keeps a few.

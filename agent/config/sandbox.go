@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/internal/systemd"
 	"github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/host/systemd"
 )
 
 // checkSandbox warns of folders that the package's unit keeps read-only.

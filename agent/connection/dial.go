@@ -15,9 +15,9 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/cassandra-security-manager/csm/agent/state"
-	"github.com/cassandra-security-manager/csm/protocol/bounds"
+	"github.com/cassandra-security-manager/csm/shared/bounds"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

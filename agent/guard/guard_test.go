@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/guard"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 const stock = `listen_address: 127.0.0.1

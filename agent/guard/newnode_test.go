@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/authreads"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
 )
 
 func TestANewNodeInheritsLocalLogins(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // accessList lets one more user read: owner rw-, user 12345 r--, group ---, mask r--, others --- (acl(5), version 2).

@@ -8,8 +8,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/probe"
-	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/pki/servedchain"
 )
 
 // ClientCertificate returns what the agent presents to a port of the store's kind. That is the store's certificate, unless

@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // ReturnBefore is the minimum remaining lifetime for putting a saved leaf back. For a short-lived leaf the minimum is a

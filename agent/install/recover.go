@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // course is what Recover does with an open transaction.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 const encodingFile = "encoding.json"

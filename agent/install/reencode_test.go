@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // stoppedPod returns a world whose agent has seen the present passwords.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // loseFolder removes the store folder, and reports whether the installer makes it again.

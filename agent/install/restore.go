@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // Restore checks whether the files are still as CSM left them. After the first change within ContestWindow it puts its

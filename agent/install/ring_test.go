@@ -27,9 +27,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/release"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
@@ -125,7 +125,7 @@ func TestOnARealCassandra(t *testing.T) {
 	onReal(t, ring.Release{Version: ring.Version})
 }
 
-// Releases differ in when and how they read stores again (shared/release); what an install promises is the same on each.
+// Releases differ in when and how they read stores again (shared/cassandra/release); what an install promises is the same on each.
 func TestOnEachRelease(t *testing.T) {
 	tier.Full(t)
 	for _, which := range ring.Releases {

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // rollback puts the old pair back, in reverse order, and proves it. It always returns the fault that caused it.

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 func sums(cs ...*x509.Certificate) (out [][32]byte) {

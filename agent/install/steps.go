@@ -6,8 +6,8 @@ import (
 	"os"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // Step names one step of a transaction, as logs and tests show it.

@@ -1,9 +1,9 @@
 package install
 
 import (
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // Torn returns a fault if Cassandra must not start with a store. That is so if CSM wrote the store, no saved copy can

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // maxWithdrawn is how many withdrawn anchors the record keeps.

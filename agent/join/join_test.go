@@ -21,10 +21,10 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/join"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
-	"github.com/cassandra-security-manager/csm/shared/identity/identitytest"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity/identitytest"
 )
 
 const (

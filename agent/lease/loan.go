@@ -3,7 +3,7 @@ package lease
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/backoff"
+	"github.com/cassandra-security-manager/csm/shared/backoff"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // MaxOld limits the recorded connections. It allows six connections each to over a thousand peers.

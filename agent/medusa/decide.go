@@ -1,6 +1,6 @@
 package medusa
 
-import "github.com/cassandra-security-manager/csm/shared/tlschange"
+import "github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 
 // View is what decides the lines of medusa.ini.
 type View struct {

@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/medusa"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 var all = medusa.Lines{TLS: true, Login: true, JMX: true}

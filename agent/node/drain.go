@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/links"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // drainCheckFor bounds the helper's answer.

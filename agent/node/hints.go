@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // maxHintedHosts is the protocol's limit. The controllers take a list of that length as cut.

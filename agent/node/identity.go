@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/join"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/state"
-	"github.com/cassandra-security-manager/csm/internal/backoff"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/backoff"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // succession holds the controllers' requests during a rotation of the system CA's root.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/scan"
+	"github.com/cassandra-security-manager/csm/shared/pki/scan"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // inventory holds the scan schedule and the last reported result.

@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/connection"
 	"github.com/cassandra-security-manager/csm/agent/join"
 	"github.com/cassandra-security-manager/csm/agent/state"
-	"github.com/cassandra-security-manager/csm/internal/backoff"
+	"github.com/cassandra-security-manager/csm/shared/backoff"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

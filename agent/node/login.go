@@ -17,11 +17,11 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/lease"
 	"github.com/cassandra-security-manager/csm/agent/probe"
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/servedchain"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // refusedFor is how long the agent does not retry a login that Cassandra refused. An authenticator backed by a

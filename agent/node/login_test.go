@@ -19,10 +19,10 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/reload"
-	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	shared "github.com/cassandra-security-manager/csm/shared/config"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // asked is the CQL side of an agent, connected to a plaintext test server.

@@ -18,10 +18,10 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
 	"github.com/cassandra-security-manager/csm/agent/survey"
-	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
 )
 
 func TestARestartWaitsForEveryClientButTheControllers(t *testing.T) {

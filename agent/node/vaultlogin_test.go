@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/cassandra-security-manager/csm/agent/lease"
-	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

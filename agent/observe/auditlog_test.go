@@ -6,7 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestAnAuditLogThatNodetoolHasFilteredIsLost(t *testing.T) {

@@ -14,12 +14,12 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	proof "github.com/cassandra-security-manager/csm/agent/probe"
-	"github.com/cassandra-security-manager/csm/internal/jmx"
-	"github.com/cassandra-security-manager/csm/internal/peerca"
-	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/jmx"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/peerca"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // Groups returns the key exchange that each port chose, or "".

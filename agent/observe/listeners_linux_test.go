@@ -18,7 +18,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/procfs/procfstest"
-	"github.com/cassandra-security-manager/csm/internal/listener"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
 )
 
 // A host has a written process table. Its wildcard sockets lead to servers of the test on loopback.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	proof "github.com/cassandra-security-manager/csm/agent/probe"
-	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 // SourceAddress is where the trials come from, so that operators can recognize them in Cassandra's log.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/probe"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestADayOfAttemptsIsBounded(t *testing.T) {

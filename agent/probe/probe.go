@@ -19,10 +19,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/internal/reach"
-	"github.com/cassandra-security-manager/csm/internal/servedchain"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/host/reach"
+	"github.com/cassandra-security-manager/csm/shared/pki/servedchain"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // DefaultTimeout bounds a whole probe: connect, handshake and answer. A healthy node answers in milliseconds.

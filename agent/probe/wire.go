@@ -9,7 +9,7 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
 )
 
 // The internode handshake (org.apache.cassandra.net.HandshakeProtocol, messaging versions 12 and later).

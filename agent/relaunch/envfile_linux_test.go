@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestARestartFollowsTheJMXLoginThereAndBack(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // launch is how a process was started. It is saved as JSON.

@@ -13,11 +13,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/cqlrelay"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cqlrelay"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 const (

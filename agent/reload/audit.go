@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/internal/jmx"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/jmx"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/jmx"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/jmx"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/internal/jmx"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/jmx"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // JVMReader is a Reloader that can also ask Cassandra to describe its process. That needs JMX without TLS.

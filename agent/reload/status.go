@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/jmx"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/jmx"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // wayBackSuffix ends the name of the file beside cassandra.yaml that holds the settings from before the node was secured.

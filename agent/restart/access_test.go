@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestTheHelperTurnsOffOnlyWhatItTurnedOn(t *testing.T) {

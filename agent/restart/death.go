@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestTheCQLPortKeepsItsStoreOnTheWayToThePeerCAAndBack(t *testing.T) {

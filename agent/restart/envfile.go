@@ -9,8 +9,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/relaunch"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 const jmxRecordText = "CSM keeps JMX closed on this node. It needs no line in cassandra-env.sh for that.\n"

@@ -10,10 +10,10 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // checkForeignFiles refuses files at the paths of the fresh stores that would break the node. The agent replaces no file that it

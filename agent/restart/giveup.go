@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // giveUp undoes the step's edit of cassandra.yaml. If the hook took the node down, it calls the hook once more.

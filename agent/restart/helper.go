@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/helper"
 	"github.com/cassandra-security-manager/csm/agent/medusa"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // BackupSuffix ends the name of the copy that an edit leaves beside cassandra.yaml.

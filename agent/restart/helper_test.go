@@ -16,8 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/helper"
 	"github.com/cassandra-security-manager/csm/agent/restart"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 const unknownMode = "server_encryption_options:\n  internode_encryption: some\n"

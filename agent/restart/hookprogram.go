@@ -10,8 +10,8 @@ import (
 	"sync"
 
 	"github.com/cassandra-security-manager/csm/agent/supervisor"
-	"github.com/cassandra-security-manager/csm/internal/trustedfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/trustedfile"
 )
 
 // RunningProgram is the program of this process, whatever its path names by now.

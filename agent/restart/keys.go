@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // SecurityKeys are the security options of a cassandra.yaml as YAML values, by section and key. The section "" is the top level.

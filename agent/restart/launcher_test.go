@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/procfs/procfstest"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestTheOptionsOfCassandraAreNotTakenFromTheShellThatBecomesIt(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/medusa"
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // originalSuffix ends the name of the copy of medusa.ini. A bundle's `run.sh --edit` uses the same one.

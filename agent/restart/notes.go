@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // jmxNote is the name of the JMX record. All users may read it.

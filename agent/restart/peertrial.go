@@ -4,8 +4,8 @@ import (
 	"crypto/rand"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // A peerTrial is the result of moving a copy of cassandra.yaml to the peer CA.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/relaunch"
 	"github.com/cassandra-security-manager/csm/agent/restart"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 func TestTheHelperServesWhatAgentYAMLAllows(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // keysSuffix ends the name of the file beside cassandra.yaml in which the helper keeps its own SecurityKeys. Root must not take

@@ -3,7 +3,7 @@ package restart
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // wayOut ends the message of a node that fails its checks again. The end of a migration makes the agent forget its failed step.

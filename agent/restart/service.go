@@ -10,7 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // driversBackWithin is the longest wait for the drivers. Those for Java and Go retry a node at least once a minute by default.

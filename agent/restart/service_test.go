@@ -11,9 +11,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
-	"github.com/cassandra-security-manager/csm/internal/authreads"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 var (

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestAPreparedNodeRestartsOnlyIfNothingHoldsIt(t *testing.T) {

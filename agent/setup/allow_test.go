@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/internal/shell"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/shell"
 )
 
 func TestEditsAndRestartsAreAllowedOnlyOnRequest(t *testing.T) {

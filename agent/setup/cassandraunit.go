@@ -13,8 +13,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/agent/supervisor"
-	"github.com/cassandra-security-manager/csm/internal/systemd"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/systemd"
 )
 
 // service finds the slice and the unit in /proc/PID/cgroup.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/internal/paths"
+	"github.com/cassandra-security-manager/csm/shared/host/paths"
 )
 
 const defaultJMXPort = 7199

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
-	"github.com/cassandra-security-manager/csm/internal/shell"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/shell"
 )
 
 // HasOutdatedHook reports whether the restart hook runs another build of csm-agent than this one, or a file that another user can change.

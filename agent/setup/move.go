@@ -10,7 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/internal/paths"
+	"github.com/cassandra-security-manager/csm/shared/host/paths"
 )
 
 // namesOtherFile reports whether the command names another cassandra.yaml than agent.yaml does.

@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/systemd"
+	"github.com/cassandra-security-manager/csm/shared/host/systemd"
 )
 
 // proxyDropIn gives the service the proxy of the caller's shell, because systemd passes on none of its variables. ok is false if

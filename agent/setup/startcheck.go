@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/systemd"
+	"github.com/cassandra-security-manager/csm/shared/host/systemd"
 )
 
 // startCheckLimit is a little more than `csm-agent ensure --before-start` allows itself.

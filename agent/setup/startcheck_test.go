@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/systemd"
+	"github.com/cassandra-security-manager/csm/shared/host/systemd"
 )
 
 func TestTheCheckBeforeAStartRunsAsTheAgentAndEndsInTime(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/cassandra-security-manager/csm/agent/survey"
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
 )
 
 const heading = "Clients by protocol version\n"

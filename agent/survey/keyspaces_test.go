@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
 )
 
 func keyspaceRow(name, class string, options ...string) cql.Row {

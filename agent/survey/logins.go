@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
 )
 
 // A login takes one bcrypt, which is about 0.1 s on an idle node.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/topology"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 )
 
 // Each node probes the members that follow it, ordered by data centre and host ID. It takes the next probed of the

@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/topology"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // questions chooses the reads for a keyspace. It includes only reads that a healthy ring can answer.

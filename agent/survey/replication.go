@@ -3,7 +3,7 @@ package survey
 import (
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/topology"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 )
 
 // localStrategy keeps each node's data on that node.

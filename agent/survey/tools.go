@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
 )
 
 // toolWords maps a part of a driver's or application's name, in lower case, to its tool. cqlsh, Medusa and sstableloader report

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/survey"
-	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
 )
 
 // cutTable is a node with one running repair. The table of this name has more rows than any limit.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
-	"github.com/cassandra-security-manager/csm/internal/redact"
+	"github.com/cassandra-security-manager/csm/shared/text/redact"
 )
 
 // WithoutSecrets redacts the events of unsuccessful requests before next stores them. An error quotes the wrong value,

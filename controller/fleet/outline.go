@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 )
 
 // Outline is the part of a Node that a diagnosis needs. It comes from a cache, so callers must not modify what it points to.

@@ -24,7 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/superseded"
 	"github.com/cassandra-security-manager/csm/controller/server/upkeep"
-	"github.com/cassandra-security-manager/csm/shared/owner"
+	"github.com/cassandra-security-manager/csm/shared/host/owner"
 )
 
 // Run runs a controller until the context ends. ready is called once, when every port is open.

@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/cassandra-security-manager/csm/internal/textfile"
+	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
 // decode reads the only document of a file into the struct v, and reports problems to p.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
 // Reference says where a secret is: "file:/etc/csm/pass", "env:NAME", "credential:name" (systemd credentials,

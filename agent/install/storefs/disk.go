@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // Disk makes all changes to files, and calls Gate before each one.

@@ -23,9 +23,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/directory"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // faultyProvider gives the wrong answers that a real provider cannot be made to give. test/e2e/access runs real ones.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 func application(t *testing.T, id string, dns ...string) *rbac.Application {

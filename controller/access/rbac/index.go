@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // Index finds the application that owns a certificate without trying each one. The zero value is empty.

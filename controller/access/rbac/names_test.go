@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 const ordersIP, ordersURI = "10.0.0.1", "spiffe://acme/orders"

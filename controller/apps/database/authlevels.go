@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/internal/authreads"
-	"github.com/cassandra-security-manager/csm/internal/topology"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

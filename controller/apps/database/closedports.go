@@ -4,8 +4,8 @@ import (
 	"context"
 	"net"
 
-	"github.com/cassandra-security-manager/csm/internal/reach"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/reach"
 )
 
 // ClosedPorts describes the CQL ports of a cluster's running nodes that take no connection from this controller.

@@ -7,9 +7,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/internal/systemauth"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 var defaultPasswordSet = health.Define(health.Kind{Type: "default-password-set", Scope: health.Cluster, Severity: health.Error,

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/systemauth"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
 )
 
 // summaryTimeout keeps one slow cluster from holding up an assessment.

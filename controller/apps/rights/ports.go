@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/safety"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 )
 
 // openedBy gives the way in that each failed rule of package safety leaves.

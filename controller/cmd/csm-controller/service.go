@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
-	"github.com/cassandra-security-manager/csm/internal/systemd"
 	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/host/systemd"
 )
 
 // prepareHost writes and loads controller.yaml. The service is nil unless the caller can start the package's unit.

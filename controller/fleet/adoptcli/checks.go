@@ -5,7 +5,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

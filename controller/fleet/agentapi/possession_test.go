@@ -22,8 +22,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
-	"github.com/cassandra-security-manager/csm/shared/identity"
-	"github.com/cassandra-security-manager/csm/shared/possession"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/possession"
 )
 
 // oldCA is the CA of a ring that CSM does not know yet.

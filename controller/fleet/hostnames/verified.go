@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // WhyOtherAddress says why peers could see a node under an address that its certificate lacks, or returns "".

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/canary"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // In the pass that turns on logins, one node of each data centre goes first. One quiet period then watches all of them.

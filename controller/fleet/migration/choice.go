@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // readRolesFor leaves the rest of a request's time to the plan.

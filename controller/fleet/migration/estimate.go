@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/cli"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // assumedRestart stands for one node's restart and its checks, until the run has timed one.

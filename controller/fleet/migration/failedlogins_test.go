@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // withCanary returns a ring whose canary n1 is being watched.

@@ -3,7 +3,7 @@ package migration
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // A moment is a kind of step. Each restart passes the gates of beforeEdit and beforeRestart in one decision.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/internal/topology"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 )
 
 // followMembership drops nodes that were removed and adds those that have joined. A new node gets the Origin of the

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func before13(s *scene) { s.isRelease13 = false }

@@ -3,8 +3,8 @@ package migration
 import (
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // A ring that asks for logins gets its roles before its first restart, because that restart could take the only replica of a role

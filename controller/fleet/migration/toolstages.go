@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // The stages jmx-login and restore-port make the changes on each node that the tools around a cluster need.

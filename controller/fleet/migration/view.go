@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // Title names the migration for its operator, who may have chosen it only as "Secure".

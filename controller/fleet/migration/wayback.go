@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // keepUndoable bounds the runs that the state keeps for their way back, beyond keepMigrations.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 var expiresFrozen = health.Define(health.Kind{Type: "expires-frozen", Scope: health.Anywhere,

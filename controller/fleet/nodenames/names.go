@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // Normalise returns the canonical form in which names are compared and stored. It refuses names that are not valid in a

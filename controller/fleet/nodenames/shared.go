@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // SharedSchema holds the names under which clients reach any node of a cluster. owner is the resource that needs the name.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 var backupsLockedOut = health.Define(health.Kind{Type: "backups-locked-out", Scope: health.Node, Severity: health.Error, Advice: true,

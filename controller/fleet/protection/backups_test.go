@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 func TestAMedusaThatCannotReachItsNodeIsReported(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/internal/listener"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // repairNoticeFor is how long an automatic repair is reported.

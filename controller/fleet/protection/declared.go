@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 const schema = `CREATE TABLE protections (cluster TEXT PRIMARY KEY, declared TEXT NOT NULL) STRICT, WITHOUT ROWID;`

@@ -3,7 +3,7 @@ package protection
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // Losses returns the required protections that are lost, by the name of their node. The default password belongs to the cluster.

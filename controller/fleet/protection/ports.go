@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/internal/listener"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // maxPortDoors bounds the ports that are named as open doors. Each node may have a port of its own.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // rules lists each protection after the one that it needs.

@@ -3,8 +3,8 @@ package protection
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/internal/listener"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // The values of ClusterPort.Reach.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/listener"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
 )
 
 func TestAMainPortSaysWhoGetsThroughAndWhatItHasLost(t *testing.T) {

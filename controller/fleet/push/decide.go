@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/internal/backoff"
+	"github.com/cassandra-security-manager/csm/shared/backoff"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
-	"github.com/cassandra-security-manager/csm/internal/backoff"
+	"github.com/cassandra-security-manager/csm/shared/backoff"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

@@ -16,10 +16,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
 	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 const (

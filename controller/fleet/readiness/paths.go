@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
 )
 
 // maxClosedPaths limits the closed paths that a plan names.

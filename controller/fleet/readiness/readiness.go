@@ -1,5 +1,5 @@
 // Package readiness builds the readiness report of a cluster. It combines the agents' facts (package fleet) with their
-// scan results (package ledger), and passes them to shared/readiness for evaluation. It changes and stores nothing.
+// scan results (package ledger), and passes them to shared/cassandra/readiness for evaluation. It changes and stores nothing.
 package readiness
 
 import (
@@ -18,9 +18,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/cassandra-security-manager/csm/internal/cqlrelay"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cqlrelay"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/authreads"
-	"github.com/cassandra-security-manager/csm/internal/topology"
-	"github.com/cassandra-security-manager/csm/shared/release"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 )
 
 // This file words the outage of a plan whose nodes restart in turn. Apply does not use it.

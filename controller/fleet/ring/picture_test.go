@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 )
 
 // placed returns a view of racks, such as "ab c|de": spaces separate the racks of a data centre, and bars the data centres dc0, dc1.

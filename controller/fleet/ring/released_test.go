@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/internal/topology"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 )
 
 // summarised returns a picture of racks, as in placed, whose keyspaces only stored summaries describe.

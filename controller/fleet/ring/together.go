@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/internal/topology"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/release"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/release"
 )
 
 // Step is a change that could split the ring if it came too early.

@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 var isRecording = flag.Bool("record", false, "record rotations for the next release")

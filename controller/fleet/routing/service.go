@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/cassandra-security-manager/csm/protocol/bounds"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/bounds"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/internal/backoff"
+	"github.com/cassandra-security-manager/csm/shared/backoff"
 )
 
 // systemActor starts and retires automatic rotations.

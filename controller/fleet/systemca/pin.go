@@ -3,7 +3,7 @@ package systemca
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // Pin returns the pin of the root that signs identities now, or "" if it cannot be read.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 const filterFields = "status=managed|issued|unmanaged, source=store|file|import|network, cluster=, owner=, idle=true|false, " +

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/probe"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 // This file decides what becomes of a stored result. Only an observation ends one.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/probe"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 // maxChain and maxChainBytes bound the certificates that are stored of one port.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/target"
-	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 func single(a netip.Addr) netip.Prefix { return netip.PrefixFrom(a, a.BitLen()) }

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/validation"
+	"github.com/cassandra-security-manager/csm/shared/pki/validation"
 )
 
 // NewValidator trusts this machine's public roots, and the anchors, given in DER.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/shared/validation"
+	"github.com/cassandra-security-manager/csm/shared/pki/validation"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 const (

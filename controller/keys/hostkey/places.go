@@ -10,7 +10,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"github.com/cassandra-security-manager/csm/shared/owner"
+	"github.com/cassandra-security-manager/csm/shared/host/owner"
 )
 
 // Folder is the place that the package, the image and the Helm chart provide.

@@ -10,8 +10,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/keyuri"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 var _ keyring.Finder = (*Tokens)(nil)

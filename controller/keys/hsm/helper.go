@@ -14,8 +14,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/profile"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // helper is a running csm-pkcs11 process with one open token. It is killed and replaced whenever its state is in doubt.

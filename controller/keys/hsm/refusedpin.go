@@ -13,7 +13,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // pinGuard prevents sending a token a PIN that it has refused, even after a restart, because tokens lock after a few

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/internal/redact"
-	"github.com/cassandra-security-manager/csm/internal/trustedfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/trustedfile"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/redact"
 )
 
 // KindCommand is the seal.type of CommandSealer.

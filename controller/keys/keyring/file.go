@@ -6,8 +6,8 @@ import (
 	"os"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/secretfile"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // maxSecretFile limits the size of a master key or passphrase file, in bytes.

@@ -13,8 +13,8 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 const kekName = "kek.json"

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // ErrRewritten means that a test of the seals is void, and must be repeated.

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/crypto/argon2"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // A Sealer protects a controller's KEK file on disk. aad is authenticated together with the sealed bytes.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"crypto"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 const kindSoftware = "software"

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // Key is a signing key in the transit engine. Its private half never leaves Vault.

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // remote is a crypto.Signer whose key is in Vault.

@@ -7,8 +7,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // stanza is CSM's own age recipient type. It wraps the file key with HPKE (DHKEM P-384, RFC 9180) for a controller's

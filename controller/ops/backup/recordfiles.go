@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // recordFile is a file of the record in a destination.

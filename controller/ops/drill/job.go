@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // job is the work of this controller in a run.

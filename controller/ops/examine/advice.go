@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/probe"
-	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 )
 
 // fixFor returns the advice of a failed rule for its subject. byHand says that the rule's command does not do the same.

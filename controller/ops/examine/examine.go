@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
-	"github.com/cassandra-security-manager/csm/internal/listener"
-	"github.com/cassandra-security-manager/csm/internal/systemauth"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
-	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 func builtInRule(id string) *catalog.Rule {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/internal/listener"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
 )
 
 const managementTopic = "management API"

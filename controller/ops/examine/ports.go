@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/probe"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // Port is what an open port accepted.

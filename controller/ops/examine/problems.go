@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/replicas"
-	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 // Problem is one cause, with everything that follows from it.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 func failureOf(rule string, n *Node, service probe.Service) failure {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/probe"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // shownNodes is how many nodes a line names.

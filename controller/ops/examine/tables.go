@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/probe"
-	"github.com/cassandra-security-manager/csm/internal/systemauth"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 const (

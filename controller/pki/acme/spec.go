@@ -9,8 +9,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/pki/acme/challenge"
 	"github.com/cassandra-security-manager/csm/controller/platform/egress"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // Spec says what a directory issues, and how its clients prove their names. It is stored as JSON.

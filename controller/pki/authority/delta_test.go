@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // leaf signs a certificate of an issuer with the addresses that all of them carry.

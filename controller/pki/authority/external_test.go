@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // corporate is a PKI of openssl: a root, an intermediate, and what it signs.

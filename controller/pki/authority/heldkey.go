@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // FindKey finds a key in an HSM by its PKCS#11 URI. It must belong to one of the CAs in chain. Use the result as Import.Key.

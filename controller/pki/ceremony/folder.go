@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/filelock"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // ListRequest asks for a revocation list of the root. People write it in YAML.

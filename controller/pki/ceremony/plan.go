@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // MaxPlan bounds the file of a plan, in bytes.

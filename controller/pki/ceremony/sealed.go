@@ -15,9 +15,9 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
-	"github.com/cassandra-security-manager/csm/internal/textfile"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
 // keys holds the unlocked private keys of the root for the duration of one command.

@@ -6,8 +6,8 @@ import (
 	"crypto/x509"
 	"path/filepath"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // Order is one item to sign, read from a file.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/profile"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // token is an open PKCS#11 token, held by a separate csm-pkcs11 process. Package hsm is not used: it keeps tokens open

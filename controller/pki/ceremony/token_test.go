@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/kryoptic"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // Report is what a folder proves.

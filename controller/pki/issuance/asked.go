@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // This file parses the extensions of a request, which crypto/x509 parses only for certificates.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // DefaultHourlyCap is how many certificates one node, identity or set of names can get in an hour.

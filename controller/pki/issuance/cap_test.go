@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 func TestServicesThatShareANameHaveTheirOwnCap(t *testing.T) {

@@ -23,7 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/signqueue"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // Request asks for a leaf of a tenant's authority.

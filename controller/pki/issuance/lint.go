@@ -10,10 +10,10 @@ import (
 	"github.com/zmap/zlint/v3/lint"
 	_ "github.com/zmap/zlint/v3/lints/rfc" // registers the lints of the RFCs; those of the web PKI are not linked at all
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // linter runs CSM's own lints, and those from zlint for RFC 5280, 3279, 5480, 5891 and 8813 that can apply to our

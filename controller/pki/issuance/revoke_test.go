@@ -5,8 +5,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 func TestACompromisedKeyGetsNoCertificateByAnyDoor(t *testing.T) {

@@ -14,9 +14,9 @@ import (
 	"github.com/zmap/zlint/v3/lint"
 	"pgregory.net/rapid"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 func TestRenewalIsDrawnInItsWindowForEveryLife(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // namesUnder returns the names for the certificate. own is the tenant's template, or nil. A wildcard stands for hosts whose

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // In a DNS name, ownName stands for each DNS name of a request. ownAddress is each of its addresses as a DNS name, which some

@@ -15,12 +15,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/internal/redact"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/redact"
 )
 
 // The exit codes of a command are those of certmonger's helpers.

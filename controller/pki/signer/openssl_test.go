@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // openssl makes the files, because crypto/x509 writes neither such a signature nor BER.

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/internal/servedchain"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/validation"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/servedchain"
+	"github.com/cassandra-security-manager/csm/shared/pki/validation"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // maxCauses bounds the failed checks that a refusal names.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 type chain = []*x509.Certificate

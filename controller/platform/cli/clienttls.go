@@ -2,7 +2,7 @@ package cli
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // HasTLSWithoutCertificates reports whether all nodes are known to require TLS from their clients, and none a certificate.

@@ -3,7 +3,7 @@ package cli
 import (
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/shell"
+	"github.com/cassandra-security-manager/csm/shared/host/shell"
 )
 
 // AgentJoin is the command that sets up and starts the agent of one node.

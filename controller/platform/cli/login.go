@@ -14,9 +14,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // login holds the caller's credentials: the pin of the system CA, and a client certificate with its key.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/duration"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // Span is a flag for an optional, positive duration. A flag with a default uses duration.Flag.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"io"
 
-	"github.com/cassandra-security-manager/csm/internal/textfile"
+	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
 // ReadText is ReadInput for a text file. It returns UTF-8 whose lines end with \n.

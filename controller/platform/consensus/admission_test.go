@@ -18,8 +18,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/transport"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
-	"github.com/cassandra-security-manager/csm/shared/identity/identitytest"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity/identitytest"
 )
 
 // door is a single-controller system that other controllers ask to join.

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/transport"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // directory is the members table in memory, and the guard of the cluster port.

@@ -14,8 +14,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/gather"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
-	"github.com/cassandra-security-manager/csm/internal/backoff"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/backoff"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

@@ -21,7 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/transport"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 func (w *world) must(doing string, err error) {

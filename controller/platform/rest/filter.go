@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 // Term is one condition of a filter. Filters are a subset of AIP-160.

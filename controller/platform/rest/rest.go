@@ -27,7 +27,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest/apidoc"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // Quorum says how fresh the state of this controller is.

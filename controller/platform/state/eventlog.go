@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 var auditEvents = Alteration{Number: 940, SQL: `

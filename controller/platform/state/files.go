@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // FileInfo is the metadata stored in a state file.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // Identity supplies the controller's current certificate and the system bundle to every listener. Both can be

@@ -10,8 +10,8 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // credentials are the controller's key, chain (leaf first) and the system bundle.

@@ -13,9 +13,9 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/filelock"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/owner"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/owner"
 )
 
 // InitFile lists what an unfinished init has created. A running init holds a lock on it.

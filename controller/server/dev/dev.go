@@ -23,9 +23,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/firstrun"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/internal/shell"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/shell"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hostkey"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
-	"github.com/cassandra-security-manager/csm/internal/systemd"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/systemd"
 )
 
 const credentialSeal = "systemd-credential"

@@ -29,7 +29,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/superseded"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/owner"
+	"github.com/cassandra-security-manager/csm/shared/host/owner"
 )
 
 // RecoverPlan says what a recovery would do and what may be lost by it.

@@ -9,7 +9,7 @@ import (
 	"math/big"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // ForeignCA returns a CA certificate that CSM did not create, in PEM.

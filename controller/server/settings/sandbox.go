@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/systemd"
 	"github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/host/systemd"
 )
 
 // The package's unit, and the file that it reads.

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/owner"
+	"github.com/cassandra-security-manager/csm/shared/host/owner"
 )
 
 // ResetPlan lists what reset-identity moves aside, and where to.

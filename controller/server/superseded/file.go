@@ -13,8 +13,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/former"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // path is beside the key that the recovery has shut out, so that a reset moves both aside.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // systemCALoop runs this controller's part of a system CA rotation. It reports what it observes of the other

@@ -3427,7 +3427,7 @@ type Possession struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Cassandra's certificate of today, leaf first, DER.
 	Chain [][]byte `protobuf:"bytes,1,rep,name=chain,proto3" json:"chain,omitempty"`
-	// Signature by the leaf's key over what binds this connection, the request's key and its cluster (shared/possession).
+	// Signature by the leaf's key over what binds this connection, the request's key and its cluster (shared/pki/possession).
 	Signature     []byte `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -24,7 +24,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Bound replaces a default bound of protocol/bounds for one field.
+// Bound replaces a default bound of shared/bounds for one field.
 type Bound struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Longest string or bytes value, in bytes.

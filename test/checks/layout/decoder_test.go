@@ -22,11 +22,11 @@ var notDecoders = map[string]string{
 	"controller/pki/ceremony/check.go":              "refuses invisible characters in a name",
 	"controller/pki/rules/template/subject.go":      "refuses invisible characters in a name",
 	"controller/platform/document/csv.go":           "writes a mark for Excel",
-	"shared/keystore/order.go":                      "hashes an alias as Java does",
-	"shared/keystore/p12bag.go":                     "reads an ASN.1 BMPString",
-	"shared/keystore/p12name.go":                    "writes an ASN.1 BMPString",
-	"shared/keystore/pbkdf.go":                      "encodes a password for PKCS#12",
-	"shared/validation/name.go":                     "reads an ASN.1 BMPString",
+	"shared/pki/keystore/order.go":                  "hashes an alias as Java does",
+	"shared/pki/keystore/p12bag.go":                 "reads an ASN.1 BMPString",
+	"shared/pki/keystore/p12name.go":                "writes an ASN.1 BMPString",
+	"shared/pki/keystore/pbkdf.go":                  "encodes a password for PKCS#12",
+	"shared/pki/validation/name.go":                 "reads an ASN.1 BMPString",
 }
 
 func TestOnlyTextfileDecodesText(t *testing.T) {
@@ -35,7 +35,7 @@ func TestOnlyTextfileDecodesText(t *testing.T) {
 		switch {
 		case err != nil:
 			return err
-		case entry.IsDir() && (path == "internal/textfile" || entry.Name() == "node_modules"):
+		case entry.IsDir() && (path == "shared/text/textfile" || entry.Name() == "node_modules"):
 			return fs.SkipDir
 		case !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || notDecoders[path] != "":
 			return nil
@@ -43,12 +43,12 @@ func TestOnlyTextfileDecodesText(t *testing.T) {
 
 		source, err := fs.ReadFile(repository, path)
 		if found := decoding.Find(source); found != nil {
-			t.Errorf("%s has %s: decode with internal/textfile, or add the file to notDecoders with its reason", path, found)
+			t.Errorf("%s has %s: decode with shared/text/textfile, or add the file to notDecoders with its reason", path, found)
 		}
 		return err
 	}
 
-	for _, folder := range []string{"agent", "controller", "deploy", "internal", "shared"} {
+	for _, folder := range []string{"agent", "controller", "deploy", "shared"} {
 		if err := fs.WalkDir(repository, folder, check); err != nil {
 			t.Fatalf("read %s: %v", folder, err)
 		}

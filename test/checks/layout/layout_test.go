@@ -51,23 +51,25 @@ func TestImportsPointDown(t *testing.T) {
 	}
 }
 
-// belowShared are the packages of internal/ on which shared/ builds. The others build on shared/.
-var belowShared = strings.Fields("authreads backoff ber clip duration probe textfile")
+// sharedLayers are the folders of shared/, from the top. Below them is only protocol/.
+var sharedLayers = strings.Fields("cassandra pki cli host config text backoff bounds region resource fault")
 
-// libraryDepth orders what the programs share, from the top. It is 0 for a package of a program.
+// libraryDepth orders what the programs share, from the top. It is -1 for a package of a program.
 func libraryDepth(path string) int {
-	folders := strings.Split(path, "/")
-	switch {
-	case path == "shared/fault":
-		return 5
-	case folders[0] == "internal" && slices.Contains(belowShared, folders[1]):
-		return 3
+	switch folders := strings.Split(path, "/"); folders[0] {
+	case "shared":
+		return slices.Index(sharedLayers, folders[1])
+	case "protocol":
+		return len(sharedLayers)
 	}
-	return map[string]int{"internal": 1, "shared": 2, "protocol": 4}[folders[0]]
+	return -1
 }
 
 func TestImportsOfLibrariesPointDown(t *testing.T) {
-	for path, all := range imports(t, "Imports", "./internal/...", "./shared/...", "./protocol/...") {
+	for path, all := range imports(t, "Imports", "./shared/...", "./protocol/...") {
+		if libraryDepth(path) < 0 {
+			t.Errorf("%s is in no layer: move it below one of %s", path, strings.Join(sharedLayers, ", "))
+		}
 		if strings.HasSuffix(path, "test") { // helpers of tests use the harness
 			continue
 		}

@@ -27,9 +27,9 @@ var exceptions = map[string]string{
 	"controller/ledger/keyspace/errors.go":    "crypto/tls has no type for a received alert",
 	"controller/platform/consensus/probes.go": "crypto/tls has no type for a received alert",
 	"controller/ops/notify/sender/smtp.go":    "a mail server's extended status is part of its text",
-	"internal/cql/frame.go":                   "Cassandra has one code for a wrong password and for roles that it cannot read",
-	"shared/certificate/oldrequest.go":        "crypto/x509 has no types for parse errors",
-	"shared/keystore/seen.go":                 "an error of crypto/x509",
+	"shared/cassandra/cql/frame.go":           "Cassandra has one code for a wrong password and for roles that it cannot read",
+	"shared/pki/certificate/oldrequest.go":    "crypto/x509 has no types for parse errors",
+	"shared/pki/keystore/seen.go":             "an error of crypto/x509",
 	"shared/config/encoding.go":               "the YAML parser has no types for syntax errors",
 	"shared/fault/map.go":                     "gRPC keeps only the text of a failed handshake",
 
@@ -134,7 +134,7 @@ func readProduct(t *testing.T) map[string]string {
 		return err
 	}
 
-	for _, folder := range []string{"agent", "controller", "internal", "shared"} {
+	for _, folder := range []string{"agent", "controller", "shared"} {
 		if err := fs.WalkDir(repository, folder, read); err != nil {
 			t.Fatal(err)
 		}

@@ -23,9 +23,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/validation"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/validation"
 )
 
 // certificates measures what takes long about some of them: keys of RSA, large revocation lists, and paths among many cross-certificates.

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
 )

@@ -45,7 +45,7 @@ func TestTheImportsOfTestsCount(t *testing.T) {
 	}
 
 	// Only a test with the build tag imports the harness's ports.
-	for _, want := range []string{"test/cmd/jobs", "shared/atomicfile", "test/harness/port"} {
+	for _, want := range []string{"test/cmd/jobs", "shared/host/atomicfile", "test/harness/port"} {
 		if got := graph["test/cmd/jobs"]; !slices.Contains(got, want) {
 			t.Errorf("imports of this package: got %q, want %s among them", got, want)
 		}

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 // The results of a job. A test that skips has proved nothing, so only passed is good.

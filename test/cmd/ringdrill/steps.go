@@ -22,8 +22,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuanceapi"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/workload"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 

@@ -13,7 +13,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/examine"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 func (d *drill) examineBefore(ctx context.Context) error {

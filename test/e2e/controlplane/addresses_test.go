@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // TestRevocationListsSurviveTheControllerThatMadeTheIssuer: certificates name several controllers, and when the one

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaulttest"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"

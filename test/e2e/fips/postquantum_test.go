@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
@@ -29,7 +29,7 @@ func TestPostQuantumSignaturesAreNeitherMadeNorVerified(t *testing.T) {
 		return
 	}
 	read := func(name string) []byte {
-		b, err := os.ReadFile(filepath.Join("../../../shared/certificate/testdata/postquantum", name))
+		b, err := os.ReadFile(filepath.Join("../../../shared/pki/certificate/testdata/postquantum", name))
 		if err != nil {
 			t.Fatal(err)
 		}

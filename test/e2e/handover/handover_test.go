@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
-	"github.com/cassandra-security-manager/csm/internal/jmx"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/jmx"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"

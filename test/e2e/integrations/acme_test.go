@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/acme/acmetest"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 	"github.com/cassandra-security-manager/csm/test/harness/process"

@@ -19,7 +19,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/agent/reload"
-	"github.com/cassandra-security-manager/csm/shared/workload"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"

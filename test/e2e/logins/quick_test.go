@@ -20,7 +20,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaulttest"
-	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/test/harness/port"

@@ -21,8 +21,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/gatewayapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/identity/identitytest"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity/identitytest"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 	"github.com/cassandra-security-manager/csm/test/harness/process"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )

@@ -27,7 +27,7 @@ import (
 	"golang.org/x/crypto/acme"
 	"golang.org/x/crypto/ocsp"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // corporate is a CA as many a ring has one: a folder, a configuration file, and the command `openssl ca`.

@@ -19,7 +19,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // API is a REST client with an administrator's certificate. It confirms the plan of each grave change.

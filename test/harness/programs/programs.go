@@ -92,7 +92,7 @@ func Build(ctx context.Context, source, dir string) error {
 // DependOnSources makes `go test` run the calling test again when a source file changes. Its cache notices what the test
 // process opens, but not what a compiler reads that the test starts.
 func DependOnSources(root string) error {
-	for _, name := range []string{"go.mod", "agent", "controller", "internal", "protocol", "shared", "test"} {
+	for _, name := range []string{"go.mod", "agent", "controller", "protocol", "shared", "test"} {
 		err := filepath.WalkDir(filepath.Join(root, name), func(_ string, d fs.DirEntry, err error) error {
 			if err == nil && d.Name() == "node_modules" {
 				return fs.SkipDir

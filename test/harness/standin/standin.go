@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
-	"github.com/cassandra-security-manager/csm/internal/systemauth"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 )
 

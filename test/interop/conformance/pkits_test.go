@@ -1,4 +1,4 @@
-// Package conformance runs public suites of path validation against shared/validation and prints the score of each: `make conformance`.
+// Package conformance runs public suites of path validation against shared/pki/validation and prints the score of each: `make conformance`.
 //
 // The certificates and cases of NIST's PKITS come with Go. Its revocation lists, which Go leaves out, stand in
 // testdata/pkits-crls.pem, each below the name of its file in the suite; as works of the United States Government they
@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/validation"
+	"github.com/cassandra-security-manager/csm/shared/pki/validation"
 )
 
 // pkits are the certificates, lists and cases of NIST's Public Key Interoperability Test Suite.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/listener"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/listener"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 	"github.com/cassandra-security-manager/csm/test/harness/process"

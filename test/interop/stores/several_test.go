@@ -12,7 +12,7 @@ import (
 
 	jks "github.com/pavlo-v-chernykh/keystore-go/v4"
 
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/test/interop/stores"
 )
 

@@ -86,7 +86,7 @@ var suites = strings.Fields(`agent/agenttest agent/config agent/guard agent/help
 	agent/restart agent/survey controller/access/idtoken controller/access/login controller/access/oidc controller/access/rbac
 	controller/access/trustrule controller/cmd/csm/commands controller/fleet controller/fleet/agentapi controller/fleet/migration
 	controller/fleet/migration/canary controller/fleet/ring controller/fleet/rollout controller/fleet/rotation controller/fleet/rotation/phases
-	controller/fleet/systemca controller/platform/rest controller/server/requests internal/trustedfile
+	controller/fleet/systemca controller/platform/rest controller/server/requests shared/host/trustedfile
 	controller/access/login/loginapi controller/fleet/orders controller/access controller/access/approval controller/access/ldap
 `)
 

@@ -164,9 +164,9 @@ var restartEdits = []edit{
 	neverTrue(restartAccess, `!tlschange.Opens(now, first)`),
 	neverFalse(restartAccess, `!tlschange.Opens(now, first)`),
 	{restartAccess, `atomicfile.Create(record`, `atomicfile.Replace(record`},
-	neverFalse("internal/trustedfile/owner_unix.go", `uid == 0 || uid == os.Geteuid()`),
-	neverTrue("internal/trustedfile/trustedfile.go", `info.Mode().Perm()&0o022 != 0`),
-	{"internal/trustedfile/trustedfile.go", `[]string{real, filepath.Dir(path)}`, `[]string{real}`},
+	neverFalse("shared/host/trustedfile/owner_unix.go", `uid == 0 || uid == os.Geteuid()`),
+	neverTrue("shared/host/trustedfile/trustedfile.go", `info.Mode().Perm()&0o022 != 0`),
+	{"shared/host/trustedfile/trustedfile.go", `[]string{real, filepath.Dir(path)}`, `[]string{real}`},
 	neverTrue(restartRoot, `!bytes.Equal(present, old)`),
 	{restartRoot, `f.Chmod(old.Mode().Perm())`, `f.Chmod(0o644)`},
 

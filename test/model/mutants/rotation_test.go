@@ -23,7 +23,7 @@ const (
 	guardFile   = "controller/fleet/move/guard.go"
 	outsideFile = "controller/fleet/rotation/outside.go"
 	askFile     = "agent/survey/question.go"
-	levelFile   = "internal/topology/spread.go"
+	levelFile   = "shared/cassandra/topology/spread.go"
 	probeFile   = "agent/survey/ring.go"
 
 	sysGates     = "controller/fleet/systemca/gate.go"

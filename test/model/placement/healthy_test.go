@@ -13,7 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/survey"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
 	"github.com/cassandra-security-manager/csm/test/model/placement"
 )
 

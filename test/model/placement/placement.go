@@ -10,7 +10,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
 )
 
 // Strategies, by the names of their classes.

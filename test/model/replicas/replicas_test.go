@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/topology"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 	"github.com/cassandra-security-manager/csm/test/model/placement"
 )

@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // A client is an application. Its driver connects to each node that admits it.

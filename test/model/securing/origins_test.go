@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // An origin is how far a ring is secured before CSM comes, and the network that it stands in.

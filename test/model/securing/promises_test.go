@@ -11,8 +11,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/internal/authreads"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // This file judges the simulated nodes. Of CSM it reads only what the operator was told.

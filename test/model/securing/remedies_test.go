@@ -13,9 +13,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // A remedy is what the operator does when a wait's remedy has these words.

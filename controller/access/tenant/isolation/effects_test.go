@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // TestATenantChangesNothingThatAnotherCanDo lets the caller try every write with the other tenant's IDs, certificates and

@@ -20,8 +20,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // Contents is what a bundle says. The private key is added with AddKey.

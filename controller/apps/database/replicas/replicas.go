@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/internal/topology"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/topology"
 )
 
 const alter = "ALTER KEYSPACE system_auth WITH replication = "

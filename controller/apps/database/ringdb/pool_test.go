@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
 )
 

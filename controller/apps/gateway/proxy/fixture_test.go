@@ -19,7 +19,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"github.com/cassandra-security-manager/csm/shared/identity/identitytest"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity/identitytest"
 )
 
 const (

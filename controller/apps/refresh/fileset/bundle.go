@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // folderFiles are in the order of writing.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 func TestATruststoreLosesOnlyTheWithdrawnRoot(t *testing.T) {

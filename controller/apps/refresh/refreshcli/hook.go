@@ -9,8 +9,8 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
 )
 
 const hookLimit = 5 * time.Minute

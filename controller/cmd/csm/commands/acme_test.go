@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/crypto/acme"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 func TestACMEDirectoriesAndKeysAreManaged(t *testing.T) {

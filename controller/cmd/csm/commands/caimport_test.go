@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // ringCA creates a ring's self-signed CA, with its key encrypted by openssl. It also returns the key.

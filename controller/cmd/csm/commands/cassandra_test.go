@@ -14,9 +14,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
-	"github.com/cassandra-security-manager/csm/internal/cql"
-	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // cassandra fakes the CQL port of a ring of one node, with the keyspace shop. It keeps roles, their memberships and their

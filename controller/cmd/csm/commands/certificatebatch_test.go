@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuanceapi"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // batchIssue posts requests for the authority internal, and returns the reason of each error or "".

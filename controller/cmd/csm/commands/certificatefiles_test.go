@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // as returns the same user with another client certificate.

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // issued issues an application certificate, and returns its file and csm's description of it.

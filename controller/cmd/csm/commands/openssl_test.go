@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 func TestIssueTellsWhatChangedAndSendsTheRequestAlone(t *testing.T) {

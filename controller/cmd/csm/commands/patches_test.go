@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken/idtokentest"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 const datacenterManifest = `kind: CassandraDatacenter

@@ -17,7 +17,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
 )
 
 func TestTheFirstDayReportNamesBlockersAndEndsWithTen(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/refresh/fileset"
-	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
 
 // refreshes runs one check of `csm app refresh`.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
-	"github.com/cassandra-security-manager/csm/internal/duration"
-	"github.com/cassandra-security-manager/csm/internal/safety/safetytest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety/safetytest"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 func (u user) reportLogins(agent *resttest.Agent, result agentv1.ProtectionResult) {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 func (n orderingNode) answers(code int, want string, certs ...*x509.Certificate) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 func TestWhatASignerPrintsIsStoredWithoutSecrets(t *testing.T) {

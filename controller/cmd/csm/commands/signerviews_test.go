@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 func TestANodeRenewsWhenItOrders(t *testing.T) {

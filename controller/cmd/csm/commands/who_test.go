@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/internal/safety/safetytest"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety/safetytest"
 )
 
 func (c *cassandra) addRole(name string, r *cassandraRole) {

@@ -10,11 +10,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/internal/podconfig"
-	"github.com/cassandra-security-manager/csm/internal/shell"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/podconfig"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/host/shell"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // lines collects text for a terminal. Clients choose their own driver names, so each line is cleaned.

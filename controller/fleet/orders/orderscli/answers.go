@@ -13,8 +13,8 @@ import (
 	"unicode"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // The limits of one command. maxFile applies to each file and each zip, and maxUnpacked to the entries of all zips. Both are in bytes.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 type files map[string][]byte

@@ -10,9 +10,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/cassandra-security-manager/csm/internal/podconfig"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/podconfig"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 var update = flag.Bool("update", false, "write the patches in deploy/kubernetes")

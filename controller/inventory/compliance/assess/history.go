@@ -6,7 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
-	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // history matches the subjects of an assessment with the stored findings of one rule, by resource and by place.

@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
-	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 func TestANodesChainMustLeadToACAInItsTruststore(t *testing.T) {

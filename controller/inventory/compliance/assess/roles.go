@@ -10,11 +10,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
-	"github.com/cassandra-security-manager/csm/internal/systemauth"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // RoleReader reads the roles of a cluster, given by its full name.

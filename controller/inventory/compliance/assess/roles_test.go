@@ -9,10 +9,10 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
-	"github.com/cassandra-security-manager/csm/internal/systemauth"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 type fixedNodes []fleet.NodeFacts

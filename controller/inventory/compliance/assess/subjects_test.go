@@ -19,7 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
-	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
-	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 )
 
 // safetyRules returns the rules of package safety as further items of the list that ends baseline.yaml.

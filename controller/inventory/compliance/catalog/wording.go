@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // labels words the facts whose names do not read well with spaces for underscores.

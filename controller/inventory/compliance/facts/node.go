@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
-	"github.com/cassandra-security-manager/csm/internal/safety"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 )
 
 // standardFactories are Cassandra's own TLS factories. They use the JVM's validator, which ignores a second signature.

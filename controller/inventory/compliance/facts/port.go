@@ -3,8 +3,8 @@ package facts
 import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/served"
-	"github.com/cassandra-security-manager/csm/internal/probe"
-	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 )
 
 // OfEndpoint returns the facts of a port.

@@ -2,7 +2,7 @@ package facts
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
-	"github.com/cassandra-security-manager/csm/internal/systemauth"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
 )
 
 // RoleFacts names the facts of a ring that come from its roles.

@@ -10,7 +10,7 @@ import (
 	"github.com/miekg/pkcs11"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // findForeignKey looks for a private key that another program created. The token need not hold its public half.

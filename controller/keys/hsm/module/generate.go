@@ -9,7 +9,7 @@ import (
 	"github.com/miekg/pkcs11"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // curves maps an algorithm to its curve. parameters is the curve's object identifier in DER (RFC 5480, 2.1.1.1).

@@ -17,7 +17,7 @@ import (
 	"github.com/miekg/pkcs11"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // findPrivateKey finds the private key for a public one. Labels and IDs can be duplicated, or belong to an older key

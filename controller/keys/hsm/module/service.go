@@ -9,7 +9,7 @@ import (
 	"syscall"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // Service is the net/rpc service that the controller calls. It handles one call per session concurrently.

@@ -13,8 +13,8 @@ import (
 	"github.com/miekg/pkcs11"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // sign finds the key and signs. The caller computes the digest, because many tokens have no mechanism that also hashes.

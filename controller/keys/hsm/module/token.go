@@ -14,7 +14,7 @@ import (
 	"github.com/miekg/pkcs11"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
-	"github.com/cassandra-security-manager/csm/internal/backoff"
+	"github.com/cassandra-security-manager/csm/shared/backoff"
 )
 
 // token is one open token. Many goroutines may use a Ctx at once, but only one may use a session.

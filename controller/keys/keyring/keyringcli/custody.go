@@ -9,10 +9,10 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/internal/textfile"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
 func split() *cobra.Command {

@@ -14,7 +14,7 @@ import (
 	"crypto/fips140"
 	"sync"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // maxTables limits the number of cached tables, which take 420 kB each. Exceeding it clears the cache.

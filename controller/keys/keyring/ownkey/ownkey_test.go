@@ -10,7 +10,7 @@ import (
 	"math/big"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 func generate(t testing.TB, c elliptic.Curve) *ecdsa.PrivateKey {

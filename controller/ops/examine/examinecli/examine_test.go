@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 	"github.com/cassandra-security-manager/csm/test/harness/standin"

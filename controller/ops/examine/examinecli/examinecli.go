@@ -17,10 +17,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/examine"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
-	"github.com/cassandra-security-manager/csm/internal/duration"
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/host/atomicfile"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 const (

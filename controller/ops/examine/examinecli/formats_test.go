@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/ops/examine"
-	"github.com/cassandra-security-manager/csm/internal/systemauth"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/systemauth"
 	"github.com/cassandra-security-manager/csm/test/harness/standin"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/examine"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/internal/cqlshrc"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/cqlshrc"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // readInputs completes the options from the arguments and files. A flag overrides the cqlshrc.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/wneessen/go-mail"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // composeMail puts all messages into one plain-text mail, so that the end of an outage does not flood a mailbox.

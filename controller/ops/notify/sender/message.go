@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // Message is one event as it leaves the system. Its JSON form is the body of a webhook and the text of a syslog message.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/egress"
-	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // DefaultTimeout limits one delivery, from the DNS lookup to the confirmation.

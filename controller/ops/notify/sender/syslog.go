@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // sendWebhook posts one message, signed as the Standard Webhooks specification describes.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
-	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

@@ -21,7 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/content"
-	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 const subject = "=<b>数据库</b> [x](y)"

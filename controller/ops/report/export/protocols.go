@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory"
-	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/probe"
 )
 
 // protocol is a version of TLS with the ports that accept it, and all their suites.

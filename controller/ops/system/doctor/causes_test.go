@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 )
 
 func TestOnlyWhatSecuringCuresIsFoldedIntoAReopening(t *testing.T) {

@@ -2,7 +2,7 @@ package doctor
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/internal/duration"
+	"github.com/cassandra-security-manager/csm/shared/text/duration"
 )
 
 func noQuorum(f Facts, _ Limits) []Finding {

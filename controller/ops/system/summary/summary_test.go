@@ -11,10 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/internal/safety"
-	"github.com/cassandra-security-manager/csm/internal/safety/safetytest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety/safetytest"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 const prod = "tenants/a/clusters/prod"

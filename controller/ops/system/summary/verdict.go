@@ -8,7 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
-	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // Diagnosis is the doctor's result. With the parameter summary, it also has the status of each cluster and the waits.

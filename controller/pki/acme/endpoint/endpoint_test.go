@@ -18,8 +18,8 @@ import (
 	"golang.org/x/crypto/acme"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 func TestRegistrationNeedsAnUnusedGenuineKey(t *testing.T) {

@@ -27,7 +27,7 @@ func show(t *testing.T, in string, args ...string) (code int, out, errs string) 
 }
 
 func TestFilesAreExplainedWithoutAController(t *testing.T) {
-	vectors, err := filepath.Abs("../../../../shared/certificate/testdata/postquantum")
+	vectors, err := filepath.Abs("../../../../shared/pki/certificate/testdata/postquantum")
 	if err != nil {
 		t.Fatal(err)
 	}

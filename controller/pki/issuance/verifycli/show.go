@@ -8,7 +8,7 @@ import (
 	"time"
 
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
-	"github.com/cassandra-security-manager/csm/shared/validation"
+	"github.com/cassandra-security-manager/csm/shared/pki/validation"
 )
 
 // verdict is what -o json prints.

@@ -11,7 +11,7 @@ import (
 
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/validation"
+	"github.com/cassandra-security-manager/csm/shared/pki/validation"
 )
 
 // order is what the flags say.

@@ -15,9 +15,9 @@ import (
 	"golang.org/x/crypto/cryptobyte"
 	reference "golang.org/x/crypto/ocsp"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // office is a responder for one issuer whose key signs or fails as a test likes.

@@ -15,9 +15,9 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/ext"
 
-	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
+	"github.com/cassandra-security-manager/csm/shared/text/clip"
 )
 
 // environment declares each variable with its type, so that an unknown name fails when the policy is compiled and not

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/internal/textfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/text/textfile"
 )
 
 // maxText is rulebook.MaxText; csm does not link that package.

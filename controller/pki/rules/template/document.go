@@ -8,7 +8,7 @@ import (
 	"crypto/x509"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // Document is the YAML form of a template. Omitted fields keep the value of the base.

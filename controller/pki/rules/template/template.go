@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 // Template is a Document that has passed all checks.

@@ -20,7 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/transport"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // Options describes a new controller and how it joins.

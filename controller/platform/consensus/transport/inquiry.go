@@ -8,7 +8,7 @@ import (
 	"io"
 	"net"
 
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // Outsiders deals with callers that the Guard may refuse. A key is the SHA-256 of a public key that its caller has proved to hold.

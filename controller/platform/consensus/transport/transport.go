@@ -19,9 +19,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/internal/backoff"
+	"github.com/cassandra-security-manager/csm/shared/backoff"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 
 // ALPN protocol names.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/transport"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
-	"github.com/cassandra-security-manager/csm/shared/identity/identitytest"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity"
+	"github.com/cassandra-security-manager/csm/shared/pki/identity/identitytest"
 )
 
 const domain = "0123456789abcdef.csm"

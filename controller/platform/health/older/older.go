@@ -6,7 +6,7 @@ package older
 import (
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 // CutCode returns the code of a text in the form "code: sentence". Agents report the detail of a move in this form, and

@@ -12,9 +12,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	_ "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/protocol/bounds"
 	_ "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	optionsv1 "github.com/cassandra-security-manager/csm/protocol/options/v1"
+	"github.com/cassandra-security-manager/csm/shared/bounds"
 	"github.com/cassandra-security-manager/csm/test/checks/contract"
 )
 
@@ -85,7 +85,7 @@ func typeOf(f protoreflect.FieldDescriptor) string {
 	return f.Kind().String()
 }
 
-// bound is how large the field may be, by its own definition or by default (protocol/bounds).
+// bound is how large the field may be, by its own definition or by default (shared/bounds).
 func bound(f protoreflect.FieldDescriptor) contract.Facts {
 	var bytes, items uint32
 	switch f.Kind() {

@@ -15,7 +15,7 @@ import (
 	"github.com/Netflix/bettertls/test-suites/pathbuilding"
 	suite "github.com/Netflix/bettertls/test-suites/test-case"
 
-	"github.com/cassandra-security-manager/csm/shared/validation"
+	"github.com/cassandra-security-manager/csm/shared/pki/validation"
 )
 
 func main() {

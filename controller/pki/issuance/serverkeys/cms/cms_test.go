@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys/cms"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
 
 // recipient writes a private key into a file and gives its public key and a certificate, in PEM.

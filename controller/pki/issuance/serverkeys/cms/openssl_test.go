@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys/cms"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
 )
 
 func TestOpensslOpensWhatIsSealed(t *testing.T) {
