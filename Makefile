@@ -234,7 +234,7 @@ test-deploy:
 # SQLite is ten times slower under the detector, so `make race` takes the features that do concurrent work. `make race-full`
 # runs all packages, also those that depend on raft's timers; give it a quiet machine.
 RACE_FEATURES = platform/events platform/jobs platform/stored/... keys/tlstickets keys/hsm/hsmlog keys/keyring/localkek ledger/outbox \
-	access/login access/approval access/trustrule pki/issuance/signqueue pki/issuance/serverkeys pki/revocation/... fleet/routing \
+	access/login access/approval access/trustrule pki/issuance/signqueue pki/issuance/serverkeys pki/revocation/... fleet/agents/routing \
 	apps/database apps/gateway/proxy inventory/scan/... inventory/compliance ops/notify/... ops/drill/simulate
 RACE = $(addprefix ./controller/,$(RACE_FEATURES)) ./shared/... ./agent/node/... ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
 	./controller/platform/consensus/wal

@@ -3,7 +3,7 @@ package agenttest
 import (
 	"testing"
 
-	fleetring "github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	fleetring "github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 )
 
 func TestEachAgentAnswersHowItFindsItsRingWhenControllersAsk(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/links"
-	fleetring "github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	fleetring "github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 )
 
 // kernel is a table of connections in memory: one that is ended is dialled again at once.

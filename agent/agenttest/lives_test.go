@@ -10,8 +10,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )

@@ -11,13 +11,13 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"

@@ -7,12 +7,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/copies"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

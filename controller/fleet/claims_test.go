@@ -12,8 +12,8 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

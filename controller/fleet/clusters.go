@@ -3,8 +3,8 @@ package fleet
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 

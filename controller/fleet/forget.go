@@ -3,12 +3,12 @@ package fleet
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/reopening"
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection/reopening"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"

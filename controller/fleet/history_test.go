@@ -6,7 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/history"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/ledgertest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

@@ -8,9 +8,9 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 )
 
 func TestTheSecretOfATokenIsNowhereInTheState(t *testing.T) {

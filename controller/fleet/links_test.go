@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"

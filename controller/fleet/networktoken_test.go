@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 )
 
 // networkToken admits two hosts. Its resolver knows nN.example as 10.0.0.N.

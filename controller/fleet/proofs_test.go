@@ -7,8 +7,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 )
 
 // moved is a ring whose n1 has written a new leaf under an open claim.

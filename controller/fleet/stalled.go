@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/ahead"
-	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ahead"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 )
 
 func TestTroublesCountNodesAndNotConditions(t *testing.T) {

@@ -4,9 +4,9 @@ import (
 	"context"
 	"crypto/sha256"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"

@@ -6,7 +6,7 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 )
 
 const trustOnly = agentv1.MoveKind_MOVE_KIND_TRUST

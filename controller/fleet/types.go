@@ -3,12 +3,12 @@ package fleet
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 

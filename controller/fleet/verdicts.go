@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"

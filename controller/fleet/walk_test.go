@@ -10,7 +10,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/systemca/systemcaapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca/systemcaapi"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
 	"github.com/cassandra-security-manager/csm/controller/ops/restore/restoreapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"

@@ -8,8 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/apps/offboard"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/ops/report"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 )

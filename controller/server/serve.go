@@ -10,8 +10,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/activity"
-	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
-	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"

@@ -1,6 +1,6 @@
 # A merge patch for a NEW CassandraDatacenter; it would split a running ring. It replaces your lists of containers, volumes and JVM options,
 # so prefer `csm cluster add-agent --new`. See docs/guides/kubernetes.md.
-# Written by `go test ./controller/fleet/pods/manifest -update`.
+# Written by `go test ./controller/fleet/agents/pods/manifest -update`.
 spec:
   serviceAccountName: cassandra
   minReadySeconds: 70

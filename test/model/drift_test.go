@@ -10,9 +10,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	fleetring "github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	fleetring "github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 

@@ -13,7 +13,7 @@ import (
 var update = flag.Bool("update", false, "write the traces that the real state machine is led through")
 
 // traces is where the test of the real state machine finds them.
-const traces = "../../controller/fleet/rotation/testdata/traces"
+const traces = "../../controller/fleet/changes/rotation/testdata/traces"
 
 // File is a trace as it is kept: "event who | sentence" for each step.
 func (t Trace) file() string {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"

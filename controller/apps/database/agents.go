@@ -13,7 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"

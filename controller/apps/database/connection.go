@@ -16,8 +16,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"

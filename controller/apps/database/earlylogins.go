@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

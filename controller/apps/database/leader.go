@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

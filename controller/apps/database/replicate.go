@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
-	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 )
 
 // member returns the running node "1", "2" or "3", whose host ID is its name.

@@ -6,8 +6,8 @@ package gateway
 import (
 	"cmp"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored"

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/host/shell"

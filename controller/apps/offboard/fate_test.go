@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 )
 

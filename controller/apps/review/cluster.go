@@ -8,7 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/rights"
-	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"

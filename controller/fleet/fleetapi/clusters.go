@@ -13,9 +13,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"

@@ -9,8 +9,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"

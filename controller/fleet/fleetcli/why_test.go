@@ -3,7 +3,7 @@ package fleetcli
 import (
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
 )
 
 func TestPeopleReadThatANodeIsHealthy(t *testing.T) {

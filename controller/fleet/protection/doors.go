@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"

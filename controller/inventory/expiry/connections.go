@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
-	"github.com/cassandra-security-manager/csm/controller/fleet/pods"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/pods"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"

@@ -10,7 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"

@@ -9,7 +9,7 @@ import (
 	"os"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringtls"
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"

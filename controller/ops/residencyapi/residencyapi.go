@@ -10,7 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/access/residency"
-	"github.com/cassandra-security-manager/csm/controller/fleet/routing"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/routing"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"

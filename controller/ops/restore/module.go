@@ -5,12 +5,12 @@ package restore
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/ahead"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ahead"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"

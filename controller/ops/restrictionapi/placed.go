@@ -8,8 +8,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
-	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"

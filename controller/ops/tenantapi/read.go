@@ -9,8 +9,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
-	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

@@ -20,7 +20,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"

@@ -6,7 +6,7 @@ import (
 	"crypto/rand"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"

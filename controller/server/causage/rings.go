@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"

@@ -24,7 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/login/logintest"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"

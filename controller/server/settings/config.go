@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/oidc"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
-	"github.com/cassandra-security-manager/csm/controller/fleet/push"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/push"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivebucket"

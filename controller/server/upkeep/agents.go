@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 

@@ -5,8 +5,8 @@ import (
 	"crypto/x509"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
-	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
 	"github.com/cassandra-security-manager/csm/shared/pki/identity"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/order.proto
 
-// Commands of controller/fleet/orders: certificates of CQL ports that another CA signs. Commands reply Empty.
+// Commands of controller/fleet/certificates/orders: certificates of CQL ports that another CA signs. Commands reply Empty.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/pods.proto
 
-// Commands of controller/fleet/pods. The proposer verifies a token's signature; Apply checks the rule and the node.
+// Commands of controller/fleet/agents/pods. The proposer verifies a token's signature; Apply checks the rule and the node.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/push.proto
 
-// Commands of controller/fleet/push: how the controllers reach nodes over SSH.
+// Commands of controller/fleet/agents/push: how the controllers reach nodes over SSH.
 
 package clusterv1
 

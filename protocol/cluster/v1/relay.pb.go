@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/relay.proto
 
-// How a controller uses the relay of an agent whose stream another controller holds (controller/fleet/relay).
+// How a controller uses the relay of an agent whose stream another controller holds (controller/fleet/agents/relay).
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/rotation.proto
 
-// Commands of controller/fleet/rotation. Each says what is asked; whether it is safe is read from the state by Apply.
+// Commands of controller/fleet/changes/rotation. Each says what is asked; whether it is safe is read from the state by Apply.
 
 package clusterv1
 

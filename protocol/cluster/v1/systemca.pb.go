@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/systemca.proto
 
-// Commands of controller/fleet/systemca: the change of the root that signs identities of controllers, agents and administrators.
+// Commands of controller/fleet/changes/systemca: the change of the root that signs identities of controllers, agents and administrators.
 
 package clusterv1
 

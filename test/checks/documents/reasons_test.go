@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
 )
 
 // source is where codes of reasons are written: the first group of a pattern, after a prefix, in the files of a glob.
@@ -39,15 +39,15 @@ type table struct {
 
 var tables = []table{
 	{"rollouts", "guides/rollouts.md", []string{"Code"}, []source{
-		{"fleet/rollout/*.go", "", written},
-		{"fleet/ring/members.go", "ring-", regexp.MustCompile(`Doubt\{"([a-z-]+)"`)},
-		{"fleet/ring/weigh.go", "", regexp.MustCompile(`(?:say\(|HealthReason\{\{Code: )"([a-z-]+)"`)},
+		{"fleet/changes/rollout/*.go", "", written},
+		{"fleet/nodes/ring/members.go", "ring-", regexp.MustCompile(`Doubt\{"([a-z-]+)"`)},
+		{"fleet/nodes/ring/weigh.go", "", regexp.MustCompile(`(?:say\(|HealthReason\{\{Code: )"([a-z-]+)"`)},
 	}, []string{rollout.Paused, rollout.Halted, rollout.Aborting, "ring-joining", "ring-leaving", "ring-moving"},
 		[]string{"replica-down"}, // the gates count it: they know how many may be down
 		25},
-	{"rotations", "guides/rotation.md", []string{"Gate", "Refused"}, []source{{"fleet/rotation/*.go", "", written}},
+	{"rotations", "guides/rotation.md", []string{"Gate", "Refused"}, []source{{"fleet/changes/rotation/*.go", "", written}},
 		gates(rotation.All(), func(g rotation.Gate) string { return g.Code }), nil, 20},
-	{"the system CA", "guides/rotation.md", []string{"System gate"}, []source{{"fleet/systemca/*.go", "", written}},
+	{"the system CA", "guides/rotation.md", []string{"System gate"}, []source{{"fleet/changes/systemca/*.go", "", written}},
 		gates(systemca.All(), func(g systemca.Gate) string { return g.Code }), nil, 12},
 }
 

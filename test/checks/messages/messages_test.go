@@ -20,18 +20,18 @@ const root = "../../.."
 // exceptions are the files that may search a text, with the reason.
 var exceptions = map[string]string{
 	// Errors of other programs and libraries.
-	"controller/access/ldap/conn.go":          "go-ldap and Active Directory give the cause only as text",
-	"controller/access/oidc/identity.go":      "go-oidc has no error types",
-	"controller/fleet/push/sshhost/dial.go":   "x/crypto/ssh has no type for a failed login",
-	"controller/keys/vault/faults.go":         "crypto/tls has no type for a received alert",
-	"controller/ledger/keyspace/errors.go":    "crypto/tls has no type for a received alert",
-	"controller/platform/consensus/probes.go": "crypto/tls has no type for a received alert",
-	"controller/ops/notify/sender/smtp.go":    "a mail server's extended status is part of its text",
-	"shared/cassandra/cql/frame.go":           "Cassandra has one code for a wrong password and for roles that it cannot read",
-	"shared/pki/certificate/oldrequest.go":    "crypto/x509 has no types for parse errors",
-	"shared/pki/keystore/seen.go":             "an error of crypto/x509",
-	"shared/config/encoding.go":               "the YAML parser has no types for syntax errors",
-	"shared/fault/map.go":                     "gRPC keeps only the text of a failed handshake",
+	"controller/access/ldap/conn.go":               "go-ldap and Active Directory give the cause only as text",
+	"controller/access/oidc/identity.go":           "go-oidc has no error types",
+	"controller/fleet/agents/push/sshhost/dial.go": "x/crypto/ssh has no type for a failed login",
+	"controller/keys/vault/faults.go":              "crypto/tls has no type for a received alert",
+	"controller/ledger/keyspace/errors.go":         "crypto/tls has no type for a received alert",
+	"controller/platform/consensus/probes.go":      "crypto/tls has no type for a received alert",
+	"controller/ops/notify/sender/smtp.go":         "a mail server's extended status is part of its text",
+	"shared/cassandra/cql/frame.go":                "Cassandra has one code for a wrong password and for roles that it cannot read",
+	"shared/pki/certificate/oldrequest.go":         "crypto/x509 has no types for parse errors",
+	"shared/pki/keystore/seen.go":                  "an error of crypto/x509",
+	"shared/config/encoding.go":                    "the YAML parser has no types for syntax errors",
+	"shared/fault/map.go":                          "gRPC keeps only the text of a failed handshake",
 
 	// These compare two values to avoid printing the same words twice, and expect no particular wording.
 	"controller/fleet/fleetcli/why.go":          "omits a condition that the explanation quotes",

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 )
 

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 )

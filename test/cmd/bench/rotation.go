@@ -16,9 +16,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"

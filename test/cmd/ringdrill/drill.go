@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"

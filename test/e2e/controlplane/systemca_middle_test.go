@@ -19,7 +19,7 @@ import (
 )
 
 // inTheMiddle are the tests of what happens in the middle of a rotation of the system CA to real programs. Each phase
-// of the state machine is tried in controller/fleet/systemca; these try what is around it: files, listeners, the log, the
+// of the state machine is tried in controller/fleet/changes/systemca; these try what is around it: files, listeners, the log, the
 // commands of a host.
 func inTheMiddle(t *testing.T) {
 	t.Helper()

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/push/pushapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/push/pushapi"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
 	"github.com/cassandra-security-manager/csm/test/harness/process"

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 )
 

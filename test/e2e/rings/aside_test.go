@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"

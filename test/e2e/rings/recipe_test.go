@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"

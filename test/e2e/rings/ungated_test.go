@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/gobuild"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
@@ -25,7 +25,7 @@ import (
 
 // The gate that is taken out: who counts are the members of the ring as its nodes report them, whether their agents act or not.
 const (
-	gateFile     = "controller/fleet/rotation/gate.go"
+	gateFile     = "controller/fleet/changes/rotation/gate.go"
 	gateOfAll    = `if !m.isGated() {`
 	gateOfActive = `if !m.isGated() || !m.Active {`
 )

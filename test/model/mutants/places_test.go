@@ -36,17 +36,17 @@ var onlyWords = regexp.MustCompile(`^(describe|advise|explain|display)|^[a-z]+(R
 
 var places = []place{
 	// Securing, and the ring.
-	{dir: "controller/fleet/migration", leftOut: `accessstages apply blockers choice commands declare draft endpoints estimate export facts finish impact locallogins
+	{dir: "controller/fleet/changes/migration", leftOut: `accessstages apply blockers choice commands declare draft endpoints estimate export facts finish impact locallogins
 		members migration outages paths plan podsback result roles rolesfirst run runstages secureview stages steps store tools toolstages
 		upcoming view waits warnings wayback`},
-	{dir: "controller/fleet/migration/canary"},
-	{dir: "controller/fleet/ring"},
+	{dir: "controller/fleet/changes/migration/canary"},
+	{dir: "controller/fleet/nodes/ring"},
 
 	// Rotations and rollouts.
-	{dir: "controller/fleet/rotation", leftOut: `advance apply aside back causes closing commands cross csharp emergency exceptions expired gateways impact loaders
+	{dir: "controller/fleet/changes/rotation", leftOut: `advance apply aside back causes closing commands cross csharp emergency exceptions expired gateways impact loaders
 		missed module notes obstacles outside partialtls peer plan reloadtrust remedies restore result rotation row service signers stages
 		view waits waivers watch waves width`},
-	{dir: "controller/fleet/rollout", leftOut: `apply calendar facts history idle impact module obstacles outage pace plan read reason restore
+	{dir: "controller/fleet/changes/rollout", leftOut: `apply calendar facts history idle impact module obstacles outage pace plan read reason restore
 		rollout rows signers start step verbs waits waivers watch width`},
 
 	// Who a caller is, what the caller may do, and which requests leave for another CA.
@@ -64,11 +64,11 @@ var places = []place{
 	{dir: "controller/platform/rest", leftOut: `access approvable audit call compress danger document etag filter fullnames handle item missing page
 		permission precondition problem request resource rest room scope socket stale trace watch within`},
 	{dir: "controller/platform/rest", about: regexp.MustCompile(aboutCallers.String() + "|" + aboutPlans.String())},
-	{dir: "controller/fleet/agentapi", leftOut: `activity calls denied door generation logins places relay resume server session sync systemca trace
+	{dir: "controller/fleet/agents/agentapi", leftOut: `activity calls denied door generation logins places relay resume server session sync systemca trace
 		turns writeslots`},
-	{dir: "controller/fleet/agentapi", about: aboutAgents},
-	{dir: "controller/fleet/orders", leftOut: `adoption answer apply chain choice dispatch module need obstacle order settings standing trial turns`},
-	{dir: "controller/fleet/orders", about: aboutPermits},
+	{dir: "controller/fleet/agents/agentapi", about: aboutAgents},
+	{dir: "controller/fleet/certificates/orders", leftOut: `adoption answer apply chain choice dispatch module need obstacle order settings standing trial turns`},
+	{dir: "controller/fleet/certificates/orders", about: aboutPermits},
 
 	// What the agent may change, and when it is held.
 	{dir: "agent/node/decide", leftOut: "words"},
@@ -84,10 +84,10 @@ var places = []place{
 // suites are the folders whose tests may notice a mutant. Coverage chooses among these tests.
 var suites = strings.Fields(`agent/agenttest agent/config agent/guard agent/helper agent/install agent/links agent/node agent/node/decide
 	agent/restart agent/survey controller/access/idtoken controller/access/login controller/access/oidc controller/access/rbac
-	controller/access/trustrule controller/cmd/csm/commands controller/fleet controller/fleet/agentapi controller/fleet/migration
-	controller/fleet/migration/canary controller/fleet/ring controller/fleet/rollout controller/fleet/rotation controller/fleet/rotation/phases
-	controller/fleet/systemca controller/platform/rest controller/server/requests shared/host/trustedfile
-	controller/access/login/loginapi controller/fleet/orders controller/access controller/access/approval controller/access/ldap
+	controller/access/trustrule controller/cmd/csm/commands controller/fleet controller/fleet/agents/agentapi controller/fleet/changes/migration
+	controller/fleet/changes/migration/canary controller/fleet/nodes/ring controller/fleet/changes/rollout controller/fleet/changes/rotation controller/fleet/changes/rotation/phases
+	controller/fleet/changes/systemca controller/platform/rest controller/server/requests shared/host/trustedfile
+	controller/access/login/loginapi controller/fleet/certificates/orders controller/access controller/access/approval controller/access/ldap
 `)
 
 // showsNoHarm matches the tests that replay a release's log. They notice any change, whether it harms or not.

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/cassandra-security-manager/csm/agent/survey"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"
 	"github.com/cassandra-security-manager/csm/test/model/placement"
 )

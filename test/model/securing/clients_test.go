@@ -9,7 +9,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )

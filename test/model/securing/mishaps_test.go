@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/ops/restore"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"

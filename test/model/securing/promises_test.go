@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/authreads"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )

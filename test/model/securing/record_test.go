@@ -20,7 +20,7 @@ const storedRuns = `SELECT name || ' ' || run FROM ring_migrations WHERE started
 func recordWalks(t *testing.T) {
 	logged := slices.DeleteFunc(slices.Clone(mishaps), func(m mishap) bool { return m.name == "restore" })
 	csm := startController(t, run{})
-	csm.Log.Record(t, "../../../controller/fleet/migration/testdata/released.log.gz", storedRuns)
+	csm.Log.Record(t, "../../../controller/fleet/changes/migration/testdata/released.log.gz", storedRuns)
 
 	for seed := range *walks {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {

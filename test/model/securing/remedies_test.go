@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"

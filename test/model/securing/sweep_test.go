@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 	"github.com/cassandra-security-manager/csm/test/model/placement"

@@ -12,8 +12,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundleapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"

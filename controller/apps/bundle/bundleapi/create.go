@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

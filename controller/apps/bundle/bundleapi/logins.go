@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

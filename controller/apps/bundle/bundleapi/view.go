@@ -8,8 +8,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

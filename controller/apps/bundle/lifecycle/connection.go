@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"

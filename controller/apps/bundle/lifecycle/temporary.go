@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
-	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/access/login/logincli"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"

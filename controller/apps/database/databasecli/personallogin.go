@@ -6,7 +6,7 @@ import (
 	"os/signal"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"

@@ -15,7 +15,7 @@ import (
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"

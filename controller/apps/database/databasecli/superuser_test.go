@@ -3,7 +3,7 @@ package databasecli
 import (
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )

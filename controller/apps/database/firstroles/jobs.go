@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )

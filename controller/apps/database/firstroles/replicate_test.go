@@ -11,7 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/firstroles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cql"

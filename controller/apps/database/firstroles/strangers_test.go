@@ -8,7 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

@@ -5,7 +5,7 @@ import (
 	"net"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 )
 
 // namedConn gives a session CSM's own driver name, for which the driver has no setting. On a node without logins, only that name

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
-	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rehearsal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/rehearsal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout/rolloutcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"

@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/handover"
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlecli"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout/rolloutcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"

@@ -9,7 +9,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/migrationcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 )
 

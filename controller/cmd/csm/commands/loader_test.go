@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"

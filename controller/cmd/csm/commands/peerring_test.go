@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"

@@ -23,7 +23,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

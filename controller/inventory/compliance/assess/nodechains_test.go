@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/readiness"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/readiness"
-	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/readiness"
+	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/shared/resource"

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/readiness"
+	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"

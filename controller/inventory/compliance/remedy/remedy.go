@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/ledger"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/rotationcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cli"

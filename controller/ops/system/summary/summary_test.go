@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
 	"github.com/cassandra-security-manager/csm/shared/resource"

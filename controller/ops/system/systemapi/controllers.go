@@ -11,7 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"

@@ -11,8 +11,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	wire "github.com/cassandra-security-manager/csm/controller/platform/api"

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/ops/upgrade"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"

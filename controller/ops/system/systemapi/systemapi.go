@@ -8,9 +8,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"

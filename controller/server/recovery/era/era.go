@@ -14,7 +14,7 @@ import (
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/ops/restore/ended"

@@ -47,7 +47,7 @@ func TestEachErrorOfTheAgentHasAKind(t *testing.T) {
 	eachMatch(t, "agent", reported, func(path, code string) {
 		count++
 		if !health.Declared(code) {
-			t.Errorf("%s reports %s: declare it in controller/fleet/nodehealth/findings.go", path, code)
+			t.Errorf("%s reports %s: declare it in controller/fleet/nodes/nodehealth/findings.go", path, code)
 		}
 	})
 	if count < 30 {
