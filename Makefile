@@ -121,7 +121,7 @@ IN_PROCESS = ./agent/... ./controller/... ./shared/... ./protocol/... ./packagin
 	./test/model/securing ./test/interop/conformance
 # make test takes the core: what a certificate passes from its CA to Cassandra's ports, securing, and the replicated state.
 CORE = $(addprefix ./agent/,cassandra/... connection guard join links node/... probe relaunch restart selfcheck setup state supervisor survey yamledit) \
-	$(addprefix ./controller/fleet/,. agentapi migration/canary move protection ring rollout rotation/phases) \
+	$(addprefix ./controller/fleet/,. agentapi move protection ring rollout rotation/phases) \
 	$(addprefix ./controller/,pki/authority pki/issuance pki/revocation platform/consensus/wal platform/state access/rbac) \
 	$(addprefix ./shared/,pki/algorithm host/atomicfile pki/certificate pki/identity pki/keystore cassandra/tlschange pki/validation) \
 	./shared/cassandra/cql ./shared/cassandra/jmx ./shared/cassandra/probe ./shared/cassandra/topology ./test/checks/documents

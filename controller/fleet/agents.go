@@ -9,7 +9,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/nodetarget"
-	"github.com/cassandra-security-manager/csm/controller/fleet/copies"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
@@ -200,7 +199,7 @@ func applySetAgentState(a *state.Apply, c *clusterv1.SetAgentState) (*clusterv1.
 		return &clusterv1.Empty{}, err
 	}
 	if c.Keep != "" {
-		return &clusterv1.Empty{}, copies.Pin(a, n, c.Keep)
+		return &clusterv1.Empty{}, pinMachine(a, n, c.Keep)
 	}
 	_, err = a.Exec(`DELETE FROM agent_copies WHERE uid = ? AND incarnation = ?`, n.UID, n.Incarnation)
 	return &clusterv1.Empty{}, err
@@ -319,11 +318,11 @@ func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clu
 	if err := proto.Unmarshal(c.Instance, &instance); err != nil {
 		return nil, n, fault.Wrap(err, fault.Invalid, "bad-facts", "the instance's facts cannot be read")
 	}
-	if err := copies.RefuseCopy(a, n, &agent); err != nil {
+	if err := refuseCopy(a, n, &agent); err != nil {
 		return nil, n, err
 	}
 	if why := evidenceOfCopy(n.Agent, &agent); why != "" {
-		if err := copies.RecordMachines(a, n, &agent, &instance); err != nil {
+		if err := recordMachines(a, n, &agent, &instance); err != nil {
 			return nil, n, err
 		}
 		if err := setAgent(a, n, record.Suspended, why); err != nil {

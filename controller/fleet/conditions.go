@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/copies"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -34,7 +33,7 @@ func readConditions(ctx context.Context, q state.Querier, name string, z *freeze
 	if err != nil || record.ScopeKind(name) != "node" {
 		return out, err
 	}
-	twice, err := copies.Condition(ctx, q, name)
+	twice, err := copyCondition(ctx, q, name)
 	if twice != nil {
 		out = append(out, *twice)
 	}

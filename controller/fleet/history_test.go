@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/history"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/ledgertest"
@@ -20,7 +19,7 @@ func TestPruningBoundsAlarmsKeepsTheirCountAndForgetsScans(t *testing.T) {
 			return &clusterv1.Empty{}, record.RaiseAlarm(a, "token-reused", cluster, "")
 		})
 		state.Handle(r, func(a *state.Apply, _ *clusterv1.PruneHistory) (*clusterv1.Empty, error) {
-			_, err := history.Prune(a)
+			_, err := fleet.PruneHistory(a)
 			return &clusterv1.Empty{}, err
 		})
 	}}

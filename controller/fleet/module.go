@@ -4,7 +4,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
-	"github.com/cassandra-security-manager/csm/controller/fleet/history"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
@@ -39,7 +38,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: 541, SQL: move.ProvenSchema},
 			{Number: 550, SQL: ring.LinksSchema},
 			{Number: 555, SQL: ring.HealthSchema},
-			{Number: 951, SQL: history.Schema},
+			{Number: 951, SQL: historySchema},
 			{Number: 1210, SQL: podTables},
 			{Number: 9730, SQL: podOptionTables},
 			{Number: 556, SQL: ring.LeaversSchema},

@@ -44,7 +44,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
-	"github.com/cassandra-security-manager/csm/controller/fleet/history"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectionapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/reopening"
@@ -148,7 +147,7 @@ var features = []struct {
 	{state.Module{Name: "keyspace"}, Services.keyspace},
 	{state.Module{Name: "logfile"}, func(s Services) feature.Feature { return logfile.Feature(s.Env, s.Config.AuditLog, s.auditLog()) }},
 	{outbox.Module(), Services.ledger},
-	{archive.Module(archiveSources, ledger.PruneHistory, history.Prune, rotation.PruneRollouts), Services.archive},
+	{archive.Module(archiveSources, ledger.PruneHistory, fleet.PruneHistory, rotation.PruneRollouts), Services.archive},
 	{archivering.Module(auditarchive.Source(), outbox.ToCassandra), Services.history},
 	{backup.Module(), Services.backup},
 	{state.Module{Name: "s3"}, Services.buckets},

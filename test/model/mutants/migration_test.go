@@ -5,7 +5,7 @@ const (
 	migrationApply    = "controller/fleet/changes/migration/apply.go"
 	migrationCommands = "controller/fleet/changes/migration/commands.go"
 	migrationBlockers = "controller/fleet/changes/migration/blockers.go"
-	migrationCanary   = "controller/fleet/changes/migration/canary/canary.go"
+	migrationCanary   = "controller/fleet/changes/migration/suspects.go"
 	migrationChoice   = "controller/fleet/changes/migration/choice.go"
 	migrationClients  = "controller/fleet/changes/migration/clientgates.go"
 	migrationDown     = "controller/fleet/changes/migration/downnodes.go"

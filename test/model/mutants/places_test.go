@@ -39,7 +39,6 @@ var places = []place{
 	{dir: "controller/fleet/changes/migration", leftOut: `accessstages apply blockers choice commands declare draft endpoints estimate export facts finish impact locallogins
 		members migration outages paths plan podsback result roles rolesfirst run runstages secureview stages steps store tools toolstages
 		upcoming view waits warnings wayback`},
-	{dir: "controller/fleet/changes/migration/canary"},
 	{dir: "controller/fleet/nodes/ring"},
 
 	// Rotations and rollouts.
@@ -85,7 +84,7 @@ var places = []place{
 var suites = strings.Fields(`agent/agenttest agent/config agent/guard agent/helper agent/install agent/links agent/node agent/node/decide
 	agent/restart agent/survey controller/access/idtoken controller/access/login controller/access/oidc controller/access/rbac
 	controller/access/trustrule controller/cmd/csm/commands controller/fleet controller/fleet/agents/agentapi controller/fleet/changes/migration
-	controller/fleet/changes/migration/canary controller/fleet/nodes/ring controller/fleet/changes/rollout controller/fleet/changes/rotation controller/fleet/changes/rotation/phases
+	controller/fleet/nodes/ring controller/fleet/changes/rollout controller/fleet/changes/rotation controller/fleet/changes/rotation/phases
 	controller/fleet/changes/systemca controller/platform/rest controller/server/requests shared/host/trustedfile
 	controller/access/login/loginapi controller/fleet/certificates/orders controller/access controller/access/approval controller/access/ldap
 `)

@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/agents/enrolment"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -184,7 +183,7 @@ func redeemToken(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.
 	if err := proto.Unmarshal(c.Instance, &instance); err != nil {
 		return nil, fault.Wrap(err, fault.Invalid, "bad-facts", "the instance's facts cannot be read")
 	}
-	if err := enrolment.SameRing(a, t.cluster, &instance); err != nil {
+	if err := SameRing(a, t.cluster, &instance); err != nil {
 		return nil, err
 	}
 	var uid string
@@ -226,8 +225,8 @@ func redeemToken(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.
 	if err := restriction.Suspension.Forget(a, t.node); err != nil {
 		return nil, err
 	}
-	reply, err := enrolment.Enrol(a,
-		enrolment.Join{Node: t.node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent, Agent: c.Agent,
+	reply, err := Enrol(a,
+		Enrolment{Node: t.node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent, Agent: c.Agent,
 			Instance: c.Instance, Running: instance.Running, Replaces: t.replaces})
 	if err != nil {
 		return nil, err

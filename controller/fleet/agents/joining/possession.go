@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/agents/enrolment"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
@@ -124,7 +123,7 @@ func applyJoinByPossession(a *state.Apply, c *clusterv1.JoinByPossession) (*clus
 		return nil, fault.New(fault.Invalid, "no-cluster-name", "the agent does not know the cluster_name of its Cassandra").
 			Do("let it read cassandra.yaml: `csm-agent inspect`")
 	}
-	if err := enrolment.SameRing(a, c.Cluster, &instance); err != nil {
+	if err := SameRing(a, c.Cluster, &instance); err != nil {
 		return nil, err
 	}
 	if err := RequireNewKey(a, c.KeySha256); err != nil {
@@ -341,6 +340,6 @@ func enrolByPossession(a *state.Apply, c *clusterv1.JoinByPossession, instance *
 	if err := closeRequest(a, c.KeySha256); err != nil {
 		return nil, err
 	}
-	return enrolment.Enrol(a, enrolment.Join{Node: node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent,
+	return Enrol(a, Enrolment{Node: node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent,
 		Agent: c.Agent, Instance: c.Instance, Running: instance.Running})
 }

@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/agents/enrolment"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
@@ -150,7 +149,7 @@ func enrolPod(a *state.Apply, c *clusterv1.JoinPod, node record.Node, previous n
 		return nil, fault.New(fault.Invalid, "bad-facts", "the agent's facts cannot be read")
 	}
 	cluster, now := resource.Parent(node.Name), a.Now.UnixMilli()
-	if err := enrolment.SameRing(a, cluster, &instance); err != nil {
+	if err := joining.SameRing(a, cluster, &instance); err != nil {
 		return nil, err
 	}
 	if err := joining.RequireNewKey(a, c.KeySha256); err != nil {
@@ -175,6 +174,6 @@ func enrolPod(a *state.Apply, c *clusterv1.JoinPod, node record.Node, previous n
 	}
 	// The counter of the agent's starts lives on the volume, and begins again on a new one.
 	keepsVolume := !previous.all.Empty() && agent.GenerationCounter > node.Agent.Counter
-	return enrolment.Enrol(a, enrolment.Join{Node: node.Name, UID: node.UID, Incarnation: node.Incarnation, Key: c.KeySha256,
+	return joining.Enrol(a, joining.Enrolment{Node: node.Name, UID: node.UID, Incarnation: node.Incarnation, Key: c.KeySha256,
 		Facts: &agent, Agent: c.Agent, Instance: c.Instance, Running: instance.Running, KeepsVolume: keepsVolume})
 }

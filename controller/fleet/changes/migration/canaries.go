@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/canary"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -12,8 +11,8 @@ import (
 // In the pass that turns on logins, one node of each data centre goes first. One quiet period then watches all of them.
 
 // datacenters sorts the members of each data centre by whether they ask for logins yet. It leaves Next empty.
-func (r *run) datacenters(f facts) map[string]canary.Datacenter {
-	all := map[string]canary.Datacenter{}
+func (r *run) datacenters(f facts) map[string]canaryDatacenter {
+	all := map[string]canaryDatacenter{}
 	for _, m := range r.members {
 		name := f.node(m.node).Datacenter
 		d := all[name]

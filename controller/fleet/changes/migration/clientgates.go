@@ -9,7 +9,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/canary"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
@@ -164,7 +163,7 @@ func (s step) rolesWithoutRights() (out []Reason) {
 	for _, c := range s.recentClients(s.clients(), s.Allowed) {
 		isBundle := strings.HasPrefix(c.User, bundle.RolePrefix) // it has the rights of its application
 		hasRights := isBundle || slices.Contains(s.Secure.Covered, c.User)
-		if canary.IsLoggedIn(c) && !hasRights {
+		if isLoggedIn(c) && !hasRights {
 			out = append(out, clientReason(c, "role-without-rights", cause.Cause{Code: cause.RoleWithoutRights}))
 		}
 	}
@@ -190,7 +189,7 @@ func (s step) clientsWithoutCanary() (out []Reason) {
 	return out
 }
 
-func (s step) suspectsIn(d canary.Datacenter) (out []Reason) {
+func (s step) suspectsIn(d canaryDatacenter) (out []Reason) {
 	d.Next = s.subjects[0].node
 	for _, x := range d.Suspects(s.recentClients(s.clients(), s.Allowed), s.quietSince()) {
 		switch {
@@ -214,7 +213,7 @@ func (s step) unconfirmedClients() (out []Reason) {
 
 	for _, c := range s.recentClients(s.clients(), s.Allowed) {
 		usesPods := slices.ContainsFunc(c.Nodes, s.isPod) // a canary tests the others
-		if usesPods && !canary.IsLoggedIn(c) {
+		if usesPods && !isLoggedIn(c) {
 			out = append(out, clientReason(c, "client-unproved", cause.Cause{Code: cause.UsesPods}))
 		}
 	}

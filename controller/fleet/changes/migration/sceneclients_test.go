@@ -11,14 +11,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/canary"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
 var (
-	overTLS   = ring.Client{TLS: "TLSv1.3", User: canary.Anonymous}
+	overTLS   = ring.Client{TLS: "TLSv1.3", User: anonymousUser}
 	encrypted = from(stockSettings.After(tlschange.Require, false))
 )
 

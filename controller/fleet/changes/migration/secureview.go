@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/canary"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
@@ -197,7 +196,7 @@ func (d *draft) presentApplications() []ring.Client {
 	if slices.ContainsFunc(d.members, func(m *member) bool { return !m.Origin.HasLogins() }) {
 		return d.applications()
 	}
-	return slices.DeleteFunc(d.applications(), func(c ring.Client) bool { return !canary.IsLoggedIn(c) })
+	return slices.DeleteFunc(d.applications(), func(c ring.Client) bool { return !isLoggedIn(c) })
 }
 
 // addsNothingTo reports whether a run without passes would leave roles and required protections as an earlier run did.
@@ -222,7 +221,7 @@ func (r *run) needsOf(c ring.Client, impact clientImpact) []string {
 		}
 		needs = append(needs, need)
 	}
-	if r.Secure.runs(StageLogins) && !canary.IsLoggedIn(c) {
+	if r.Secure.runs(StageLogins) && !isLoggedIn(c) {
 		needs = append(needs, "log in with a role and a password")
 	}
 	if r.Secure.runs(StageRetire) && c.User == tlschange.DefaultRole {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/agents/enrolment"
+	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
@@ -23,7 +23,7 @@ func podJoins() state.Module {
 			return nil, err
 		}
 		key := sha256.Sum256(fmt.Append(nil, a.Index))
-		return enrolment.Enrol(a, enrolment.Join{Node: n.Name, UID: n.UID, Incarnation: n.Incarnation, Key: key[:], KeepsVolume: true,
+		return joining.Enrol(a, joining.Enrolment{Node: n.Name, UID: n.UID, Incarnation: n.Incarnation, Key: key[:], KeepsVolume: true,
 			Facts: &agentv1.AgentFacts{Mode: n.Agent.Mode, Machine: n.Agent.Machine}, Agent: []byte{}, Instance: []byte{}})
 	}
 	return state.Module{Name: "pods", Commands: func(r *state.Registry) { state.Handle(r, join) }}

@@ -1,10 +1,9 @@
-package canary_test
+package migration
 
 import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/canary"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 )
 
@@ -19,20 +18,20 @@ func seen(user string, age time.Duration, connections int, nodes ...string) ring
 }
 
 func TestWhichClientsMayHaveNoPassword(t *testing.T) {
-	before := canary.Datacenter{Next: "n1", Open: []string{"n1", "n2", "n3"}}
-	after := canary.Datacenter{Next: "n2", Open: []string{"n2", "n3"}, Canaries: []string{"n1"}}
-	open := seen(canary.Anonymous, 0, 2, "n2", "n3")
+	before := canaryDatacenter{Next: "n1", Open: []string{"n1", "n2", "n3"}}
+	after := canaryDatacenter{Next: "n2", Open: []string{"n2", "n3"}, Canaries: []string{"n1"}}
+	open := seen(anonymousUser, 0, 2, "n2", "n3")
 
 	for name, tt := range map[string]struct {
-		datacenter canary.Datacenter
+		datacenter canaryDatacenter
 		clients    []ring.Client
 		want       int
 	}{
-		"other nodes serve it":          {before, []ring.Client{seen(canary.Anonymous, 0, 2, "n1", "n2")}, 0},
-		"it uses only the first node":   {before, []ring.Client{seen(canary.Anonymous, 0, 2, "n1")}, 1},
-		"it uses only a later node":     {before, []ring.Client{seen(canary.Anonymous, 0, 2, "n2")}, 0},
-		"it logs in elsewhere first":    {before, []ring.Client{seen(canary.Anonymous, 0, 2, "n1"), seen("shop", 0, 2, "n9")}, 0},
-		"it is idle on the open nodes":  {after, []ring.Client{seen(canary.Anonymous, 0, 0, "n2")}, 1},
+		"other nodes serve it":          {before, []ring.Client{seen(anonymousUser, 0, 2, "n1", "n2")}, 0},
+		"it uses only the first node":   {before, []ring.Client{seen(anonymousUser, 0, 2, "n1")}, 1},
+		"it uses only a later node":     {before, []ring.Client{seen(anonymousUser, 0, 2, "n2")}, 0},
+		"it logs in elsewhere first":    {before, []ring.Client{seen(anonymousUser, 0, 2, "n1"), seen("shop", 0, 2, "n9")}, 0},
+		"it is idle on the open nodes":  {after, []ring.Client{seen(anonymousUser, 0, 0, "n2")}, 1},
 		"its login is unfinished":       {after, []ring.Client{open, seen("", 0, 2, "n1")}, 1},
 		"it logs in on the canary":      {after, []ring.Client{open, seen("shop", 0, 2, "n1")}, 0},
 		"it avoids the canary":          {after, []ring.Client{open}, 1},

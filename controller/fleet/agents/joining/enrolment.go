@@ -1,5 +1,4 @@
-// Package enrolment gives a node its next incarnation after an approved join, by any method.
-package enrolment
+package joining
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
@@ -14,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Join is an approved join. Incarnation is the node's previous incarnation, or 0.
-type Join struct {
+// Enrolment is an approved join. Incarnation is the node's previous incarnation, or 0.
+type Enrolment struct {
 	Node, UID       string
 	Incarnation     uint64
 	Key             []byte
@@ -29,7 +28,7 @@ type Join struct {
 }
 
 // Enrol starts the node's next incarnation and revokes the identity of the previous one.
-func Enrol(a *state.Apply, e Join) (*clusterv1.JoinNodeReply, error) {
+func Enrol(a *state.Apply, e Enrolment) (*clusterv1.JoinNodeReply, error) {
 	if l, err := trust.LifecycleOf(a.Context(), a.Querier(), resource.Parent(e.Node)); err != nil {
 		return nil, err
 	} else if l.Released > 0 {
@@ -83,7 +82,7 @@ func SameRing(a *state.Apply, cluster string, i *agentv1.InstanceFacts) error {
 // endPreviousIncarnation ends the node's previous incarnation: it revokes the identity, lapses the claims and deletes the store
 // records. If the same Cassandra keeps running, the store records stay. Those that contradict the new agent's report
 // are dropped later.
-func endPreviousIncarnation(a *state.Apply, e Join) error {
+func endPreviousIncarnation(a *state.Apply, e Enrolment) error {
 	if e.Incarnation == 0 {
 		return nil
 	}
@@ -104,7 +103,7 @@ func endPreviousIncarnation(a *state.Apply, e Join) error {
 	return removal.Drop(a, e.Node)
 }
 
-func forgetFiles(a *state.Apply, e Join) error {
+func forgetFiles(a *state.Apply, e Enrolment) error {
 	if e.KeepsVolume {
 		return keepStores(a, e.Node)
 	}

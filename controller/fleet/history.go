@@ -1,5 +1,4 @@
-// Package history prunes the fleet's old records.
-package history
+package fleet
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -9,16 +8,16 @@ import (
 // keepAlarms is how many alarms stay in the state. The audit log has all of them.
 const keepAlarms = 1000
 
-// Schema counts the pruned alarms, so that the metric of alarms never decreases. A decrease would look like a restart.
-const Schema = `
+// historySchema counts the pruned alarms, so that the metric of alarms never decreases. A decrease would look like a restart.
+const historySchema = `
 CREATE TABLE pruned_alarms (
   kind TEXT PRIMARY KEY,
   count INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;
 `
 
-// Prune is the fleet's archive.Pruner. It deletes old alarms, and the scan results of forgotten nodes.
-func Prune(a *state.Apply) (int64, error) {
+// PruneHistory is the fleet's archive.Pruner. It deletes old alarms, and the scan results of forgotten nodes.
+func PruneHistory(a *state.Apply) (int64, error) {
 	forgotten, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT node FROM found_scans s
 		WHERE node LIKE 'tenants/%/clusters/%/nodes/%' AND NOT EXISTS (SELECT 1 FROM nodes WHERE name = s.node)
 		ORDER BY node LIMIT 10`)

@@ -1,5 +1,4 @@
-// Package copies handles two machines that share one identity, because of a cloned image or a stolen state folder.
-package copies
+package fleet
 
 import (
 	"context"
@@ -18,8 +17,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// RecordMachines records the machines that used one identity, so that an operator can choose which to keep.
-func RecordMachines(a *state.Apply, n record.Node, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
+// Two machines can share one identity, because of a cloned image or a stolen state folder.
+
+// recordMachines records the machines that used one identity, so that an operator can choose which to keep.
+func recordMachines(a *state.Apply, n record.Node, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
 	var encoded []byte
 	if err := a.QueryRow(`SELECT instance FROM nodes WHERE name = ?`, n.Name).Scan(&encoded); err != nil {
 		return err
@@ -47,8 +48,8 @@ var copiedState = health.Define(health.Kind{Type: "copied-state", Scope: health.
 	Check: health.CheckAgents, Runbook: "identity-conflict", Causes: []*health.Kind{nodehealth.AgentSuspended},
 	Doc: "Two machines use the identity of one node."})
 
-// Condition returns the copied-state condition if the node's identity was seen on several machines, and nil otherwise.
-func Condition(ctx context.Context, q state.Querier, node string) (*health.Condition, error) {
+// copyCondition returns the copied-state condition if the node's identity was seen on several machines, and nil otherwise.
+func copyCondition(ctx context.Context, q state.Querier, node string) (*health.Condition, error) {
 	var since int64
 	list, err := state.Collect(ctx, q, func(r state.Scanner) (string, error) {
 		var machine []byte
@@ -71,8 +72,8 @@ func Condition(ctx context.Context, q state.Querier, node string) (*health.Condi
 	return &c, nil
 }
 
-// Pin binds a shared identity to one machine. keep is a prefix of that machine's hash, in hex.
-func Pin(a *state.Apply, n record.Node, keep string) error {
+// pinMachine binds a shared identity to one machine. keep is a prefix of that machine's hash, in hex.
+func pinMachine(a *state.Apply, n record.Node, keep string) error {
 	machines, err := state.Collect(a.Context(), a.Querier(), state.Bytes,
 		`SELECT machine FROM agent_copies WHERE uid = ? AND incarnation = ? ORDER BY machine`, n.UID, n.Incarnation)
 	if err != nil {
@@ -94,8 +95,8 @@ func Pin(a *state.Apply, n record.Node, keep string) error {
 	return err
 }
 
-// RefuseCopy refuses a report if the identity is pinned to another machine. The pinned machine is not affected.
-func RefuseCopy(a *state.Apply, n record.Node, says *agentv1.AgentFacts) error {
+// refuseCopy refuses a report if the identity is pinned to another machine. The pinned machine is not affected.
+func refuseCopy(a *state.Apply, n record.Node, says *agentv1.AgentFacts) error {
 	var pinned bool
 	if err := a.QueryRow(`SELECT pinned FROM agents WHERE uid = ? AND incarnation = ?`, n.UID, n.Incarnation).Scan(&pinned); err != nil {
 		return err

@@ -1,7 +1,4 @@
-// Package canary finds the clients that may have no password, by comparing the nodes that ask for a login with those that do not.
-//
-// Such a client shows no error while any node is open: it only stays away from the others. The package is pure.
-package canary
+package migration
 
 import (
 	"slices"
@@ -10,36 +7,39 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 )
 
-// Anonymous is the user of every client on a node without logins, whether or not the client has a password.
-const Anonymous = "anonymous"
+// A client without a password shows no error while any node is open: it only stays away from the others. This file finds
+// such clients by comparing the nodes that ask for a login with those that do not.
 
-// IsLoggedIn reports whether a node has checked the client's password.
-func IsLoggedIn(c ring.Client) bool { return c.User != "" && c.User != Anonymous }
+// anonymousUser is the user of every client on a node without logins, whether or not the client has a password.
+const anonymousUser = "anonymous"
 
-// A Datacenter is the unit in which client lists are compared, because a driver connects to all nodes of its own one only.
-type Datacenter struct {
+// isLoggedIn reports whether a node has checked the client's password.
+func isLoggedIn(c ring.Client) bool { return c.User != "" && c.User != anonymousUser }
+
+// A canaryDatacenter is the unit in which client lists are compared, because a driver connects to all nodes of its own one only.
+type canaryDatacenter struct {
 	// Next restarts next. It is among Open, the sorted nodes that ask for no login. Canaries are the others.
 	Next           string
 	Open, Canaries []string
 }
 
-// A Suspect stands for the connections from one address with one driver. That is all that an open node shows of a client.
-type Suspect struct {
+// A suspect stands for the connections from one address with one driver. That is all that an open node shows of a client.
+type suspect struct {
 	ring.Client
 	// Open counts its connections to all open nodes, and LoggedIn those to the canary that has most.
 	Open, LoggedIn int
 }
 
-type program struct {
+type clientProgram struct {
 	client ring.Client
 	// open and loggedIn count its connections by node.
 	open, loggedIn map[string]int
 }
 
 // Suspects returns the programs that may lose their access. It counts what the nodes have seen since a time.
-func (d Datacenter) Suspects(clients []ring.Client, since time.Time) (out []Suspect) {
+func (d canaryDatacenter) Suspects(clients []ring.Client, since time.Time) (out []suspect) {
 	for _, p := range d.programs(clients, since) {
-		s := Suspect{Client: p.client}
+		s := suspect{Client: p.client}
 		for _, count := range p.open {
 			s.Open += count
 		}
@@ -63,12 +63,12 @@ func (d Datacenter) Suspects(clients []ring.Client, since time.Time) (out []Susp
 }
 
 // programs returns the programs that use the open nodes.
-func (d Datacenter) programs(clients []ring.Client, since time.Time) (out []*program) {
-	byKey := map[[3]string]*program{}
+func (d canaryDatacenter) programs(clients []ring.Client, since time.Time) (out []*clientProgram) {
+	byKey := map[[3]string]*clientProgram{}
 	for _, c := range clients {
 		key := [3]string{c.Address, c.Driver, c.DriverVersion}
 		if byKey[key] == nil {
-			byKey[key] = &program{open: map[string]int{}, loggedIn: map[string]int{}}
+			byKey[key] = &clientProgram{open: map[string]int{}, loggedIn: map[string]int{}}
 			out = append(out, byKey[key])
 		}
 
@@ -78,10 +78,10 @@ func (d Datacenter) programs(clients []ring.Client, since time.Time) (out []*pro
 			case s.Last.Before(since):
 			case isOpen:
 				p.client, p.open[s.Node] = c, max(p.open[s.Node], s.Connections)
-			case IsLoggedIn(c) && (len(d.Canaries) == 0 || slices.Contains(d.Canaries, s.Node)):
+			case isLoggedIn(c) && (len(d.Canaries) == 0 || slices.Contains(d.Canaries, s.Node)):
 				p.loggedIn[s.Node] += s.Connections
 			}
 		}
 	}
-	return slices.DeleteFunc(out, func(p *program) bool { return len(p.open) == 0 })
+	return slices.DeleteFunc(out, func(p *clientProgram) bool { return len(p.open) == 0 })
 }
