@@ -11,7 +11,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/agent/reload"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 )
 
 // useUpReloads takes all reloads of this hour from the host's agent, and those of all coming generations.
@@ -48,7 +48,7 @@ func TestANodeWithoutAReloadLeftAsksForNoCertificate(t *testing.T) {
 	_, err := w.fleet.RequestRenewal(t.Context(), node, "", "test", ann)
 	must(t, err)
 	w.await("the move is refused for its reload", func() bool {
-		moves, _, err := w.fleet.ListMoves(t.Context(), node, fleet.Page{})
+		moves, _, err := w.fleet.ListMoves(t.Context(), node, registry.Page{})
 		return err == nil && len(moves) > 0 && strings.HasPrefix(moves[0].Detail, "reload-budget")
 	})
 
@@ -67,7 +67,7 @@ func TestAStoppedCassandraNeedsNoReloadForItsRenewal(t *testing.T) {
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test", ann)
 	must(t, err)
 
-	a.await("installed for the next start", func(s fleet.Store) bool {
+	a.await("installed for the next start", func(s registry.Store) bool {
 		return s.State == "installed-unproven" && s.Installed == s.Generation
 	})
 	if a.leaf().Equal(before) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/probe"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
@@ -53,9 +53,9 @@ func newSevered(t *testing.T, claimFor, neighbourFor time.Duration) *severed {
 }
 
 // since are the moves of the node after the first n, the oldest first.
-func (s *severed) since(n int) []fleet.Move {
+func (s *severed) since(n int) []registry.Move {
 	s.Helper()
-	moves, _, err := s.w.fleet.ListMoves(s.Context(), cluster+"/nodes/n1", fleet.Page{})
+	moves, _, err := s.w.fleet.ListMoves(s.Context(), cluster+"/nodes/n1", registry.Page{})
 	must(s.T, err)
 	slices.Reverse(moves)
 	return moves[n:]
@@ -229,12 +229,12 @@ func (s *severed) healed(generation uint64, want []string) {
 	s.w.spy.Store(nil)
 	s.w.leap(50 * time.Second) // past the retry delay, but under a minute, which would make every agent reconnect
 	s.link.heal()
-	s.a.await("renewed when the network is back", func(st fleet.Store) bool {
+	s.a.await("renewed when the network is back", func(st registry.Store) bool {
 		return st.State == "proven" && st.Installed == st.Generation && st.Installed >= generation && st.Proven == st.Leaf &&
 			st.Leaf != s.old
 	})
 	s.w.await("all outcomes are told", func() bool {
-		return !slices.ContainsFunc(s.since(s.moves), func(m fleet.Move) bool { return m.State != "closed" }) &&
+		return !slices.ContainsFunc(s.since(s.moves), func(m registry.Move) bool { return m.State != "closed" }) &&
 			s.a.status().Unreported == 0
 	})
 	var outcomes []string

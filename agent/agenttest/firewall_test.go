@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/probe"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -29,7 +29,7 @@ func behindFirewall(t *testing.T, kind agentv1.PortKind, result probe.Result, ne
 		h.start()
 	}
 	for _, h := range []*host{a, b} {
-		h.await("installed", func(s fleet.Store) bool { return s.State == "installed-unproven" })
+		h.await("installed", func(s registry.Store) bool { return s.State == "installed-unproven" })
 		h.cass.Restart(t)
 	}
 	return a
@@ -40,7 +40,7 @@ var timedOut = probe.Result{Verdict: agentv1.Verdict_VERDICT_UNKNOWN, Unanswered
 func TestANodeVerifiesTheCQLPortThatItsNeighbourCannotReach(t *testing.T) {
 	t.Parallel()
 	a := behindFirewall(t, agentv1.PortKind_PORT_KIND_CQL, timedOut, 0)
-	a.await("proved", func(s fleet.Store) bool { return s.State == "proven" })
+	a.await("proved", func(s registry.Store) bool { return s.State == "proven" })
 
 	var got []string
 	for _, v := range a.store().Verifiers {
@@ -56,7 +56,7 @@ func TestAnUnreachableInternodePortShowsItsCause(t *testing.T) {
 	a := behindFirewall(t, agentv1.PortKind_PORT_KIND_INTERNODE, timedOut, 500*time.Millisecond)
 	a.did("prove failed")
 
-	a.await("the cause is shown", func(s fleet.Store) bool {
+	a.await("the cause is shown", func(s registry.Store) bool {
 		return s.State == "installed-unproven" && s.WhyUnproved == "n2 failed to verify the internode port of n1: "+timedOut.Detail
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 )
 
 // next is what the newest status says of the only store.
@@ -63,10 +63,10 @@ func TestAStoppedNodeRenewsItsIdentityAndProvesItsNeighbour(t *testing.T) {
 				_, err := w.fleet.RequestRenewal(t.Context(), n, "", "test", ann)
 				must(t, err)
 			}
-			b.await("renewed, proved by the stopped node", func(s fleet.Store) bool {
+			b.await("renewed, proved by the stopped node", func(s registry.Store) bool {
 				return s.State == "proven" && s.Installed == s.Generation && s.Proven == s.Leaf
 			})
-			moves, _, err := w.fleet.ListMoves(t.Context(), n2, fleet.Page{})
+			moves, _, err := w.fleet.ListMoves(t.Context(), n2, registry.Page{})
 			must(t, err)
 			by := 0
 			for _, p := range moves[0].Proofs {

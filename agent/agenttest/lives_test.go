@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 )
@@ -21,7 +21,7 @@ func TestMetricsLieInTheStateFolder(t *testing.T) {
 	w := newWorld(t)
 	h := newHost(w, "n1", keystore.PEM)
 	h.start()
-	h.await("installed", func(s fleet.Store) bool { return s.State == "installed-unproven" })
+	h.await("installed", func(s registry.Store) bool { return s.State == "installed-unproven" })
 	path := filepath.Join(h.conf.StateDir, "metrics", "cassandra.prom")
 	w.await("the file tells of the store and of the link", func() bool {
 		data, err := os.ReadFile(path)
@@ -85,7 +85,7 @@ func TestANodeWhoseStateFolderIsLostRejoinsAndIsRenewed(t *testing.T) {
 	must(t, err)
 	must(t, os.WriteFile(a.token, []byte(secret+"\n"), 0o600))
 	a.start()
-	a.await("its files are CSM's again", func(s fleet.Store) bool {
+	a.await("its files are CSM's again", func(s registry.Store) bool {
 		return s.State == "proven" && s.Proven == s.Leaf && s.Installed == s.Generation &&
 			s.Leaf != certificate.Hex(certificate.Fingerprint(before.Raw))
 	})
@@ -97,7 +97,7 @@ func TestANodeWhoseStateFolderIsLostRejoinsAndIsRenewed(t *testing.T) {
 			t.Errorf("%s trusts %d anchors", h.name, n)
 		}
 	}
-	if moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", fleet.Page{}); err != nil ||
+	if moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", registry.Page{}); err != nil ||
 		moves[0].Kind != "renew" || moves[0].Outcome != "proven" {
 		t.Errorf("%+v %v", moves, err)
 	}

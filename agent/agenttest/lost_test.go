@@ -9,9 +9,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
@@ -72,11 +72,11 @@ func TestAStateFolderLostInAnyPhaseOfARotationHoldsNobody(t *testing.T) {
 		phase.begin()
 		a.loses(nothing)
 		w.raise(a, phase.move, phase.authority) // possibly before the agent has recovered
-		a.await(phase.name+" after the loss", func(s fleet.Store) bool { return done(s) && a.known("proven") })
+		a.await(phase.name+" after the loss", func(s registry.Store) bool { return done(s) && a.known("proven") })
 		w.raise(b, phase.move, phase.authority)
 		b.await(phase.name, done)
 		b.loses(nothing)
-		b.await("as it was after "+phase.name, func(s fleet.Store) bool { return done(s) && b.known("proven") })
+		b.await("as it was after "+phase.name, func(s registry.Store) bool { return done(s) && b.known("proven") })
 		for _, h := range []*host{a, b} {
 			if gaps := append(h.proven().Serving(phase.serves), h.proven().MissingTrustProofs(next.Name, sums)...); len(gaps) != 0 {
 				t.Errorf("%s: %s: %v", phase.name, h.name, gaps)
@@ -90,7 +90,7 @@ func TestAStateFolderLostInAnyPhaseOfATakeOverHoldsNobody(t *testing.T) {
 	ca := cassandratest.NewCA(t, "old")
 	w, hosts := onboarded(t, ca, "p1", "p2")
 	a, b := hosts[0], hosts[1]
-	adopted := func(s fleet.Store) bool {
+	adopted := func(s registry.Store) bool {
 		return s.State == "foreign" && s.Installed == s.Generation && s.Proven == s.Leaf && !s.Unproved
 	}
 	a.loses(func() { must(t, w.fleet.Onboard(t.Context(), cluster, "trust first", ann)) })
@@ -98,15 +98,15 @@ func TestAStateFolderLostInAnyPhaseOfATakeOverHoldsNobody(t *testing.T) {
 		h.await("trust first", adopted)
 	}
 	b.loses(nothing)
-	b.await("still adopted", func(s fleet.Store) bool { return adopted(s) && b.known("foreign") })
+	b.await("still adopted", func(s registry.Store) bool { return adopted(s) && b.known("foreign") })
 
 	a.loses(nothing)
 	w.takeOver(a)
-	a.await("taken over after the loss", func(s fleet.Store) bool { return done(s) && a.known("proven") })
+	a.await("taken over after the loss", func(s registry.Store) bool { return done(s) && a.known("proven") })
 	w.takeOver(b)
 	b.await("taken over", done)
 	b.loses(nothing)
-	b.await("still taken over", func(s fleet.Store) bool { return done(s) && b.known("proven") })
+	b.await("still taken over", func(s registry.Store) bool { return done(s) && b.known("proven") })
 	for _, h := range hosts {
 		if got := trusts(t, h); len(got) != 2 || !slices.ContainsFunc(got, ca.Root.Equal) {
 			t.Errorf("%s trusts %d anchors: those of others stay", h.name, len(got))

@@ -17,7 +17,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/cql/cqltest"
 	shared "github.com/cassandra-security-manager/csm/shared/config"
@@ -81,7 +81,7 @@ func TestAnAgentInObserveChangesNothingOutsideOfItsStateFolder(t *testing.T) {
 	h := newHost(w, "n1", keystore.PKCS12)
 	s := shadowed(h)
 
-	h.await("no store is there", func(s fleet.Store) bool { return s.State == "absent" })
+	h.await("no store is there", func(s registry.Store) bool { return s.State == "absent" })
 	generation, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "a controller that wants something", ann)
 	must(t, err)
 	w.await("the agent was told and says that it does nothing", func() bool {
@@ -91,7 +91,7 @@ func TestAnAgentInObserveChangesNothingOutsideOfItsStateFolder(t *testing.T) {
 	})
 	foreign := cassandratest.NewCA(t, "corporate")
 	cassandratest.Write(t, h.cass.Store, foreign.Leaf(), foreign.Root)
-	h.await("the store of another CA is seen", func(s fleet.Store) bool { return s.State == "foreign" && s.Leaf != "" })
+	h.await("the store of another CA is seen", func(s registry.Store) bool { return s.State == "foreign" && s.Leaf != "" })
 	inventory := ledger.NewReplicated(w.log.Store, w.log.Clock)
 	w.await("its certificates are in the inventory", func() bool {
 		found, _, err := inventory.Found(t.Context(), ledger.FoundFilter{Node: cluster + "/nodes/n1"}, ledger.Page{})
@@ -124,7 +124,7 @@ func TestAnAgentInObserveWithALoginReadsOfCassandraAndChangesNothing(t *testing.
 	cassandratest.Write(t, h.cass.Store, foreign.Leaf(), foreign.Root)
 	h.cass.Restart(t)
 	s := shadowed(h)
-	h.await("the store of another CA is seen", func(s fleet.Store) bool { return s.State == "foreign" && s.Leaf != "" })
+	h.await("the store of another CA is seen", func(s registry.Store) bool { return s.State == "foreign" && s.Leaf != "" })
 	w.await("Cassandra is seen to run", func() bool { return h.view().Instance.Running })
 	look, err := w.fleet.AskHealth(t.Context(), cluster, ann)
 	must(t, err)

@@ -25,9 +25,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
@@ -210,14 +210,14 @@ func TestARealRingOfOpensslIsJoinedTrustedAndLetGo(t *testing.T) {
 	for _, h := range hosts {
 		h.start()
 		w.await(h.name+" to join", func() bool { _, err := w.fleet.GetNode(ctx, cluster+"/nodes/"+h.name); return err == nil })
-		h.await("joined and observed", func(s fleet.Store) bool { return s.State == "foreign" && s.Installed == 0 })
+		h.await("joined and observed", func(s registry.Store) bool { return s.State == "foreign" && s.Installed == 0 })
 		leaves[h.name] = leafOf(t, h.store)
 	}
 	must(t, w.fleet.Onboard(ctx, cluster, "trust first", ann))
 	ours, err := w.fleet.GetTrustDomain(ctx, trustDomain)
 	must(t, err)
 	for _, h := range hosts {
-		h.await("trust first", func(s fleet.Store) bool { return s.State == "foreign" && s.Installed > 0 && s.Proven == s.Leaf })
+		h.await("trust first", func(s registry.Store) bool { return s.State == "foreign" && s.Installed > 0 && s.Proven == s.Leaf })
 		got := h.anchors()
 		for _, c := range append(slices.Clone(theirs), ours.Anchors[0].Certificate) {
 			if !slices.ContainsFunc(got, c.Equal) {
@@ -233,7 +233,7 @@ func TestARealRingOfOpensslIsJoinedTrustedAndLetGo(t *testing.T) {
 				Port: cassandraring.NativePort, Certificate: app}); p.Verdict != agentv1.Verdict_VERDICT_ACCEPTED {
 			t.Errorf("%s does not take a certificate of our CA: %v %s", h.name, p.Verdict, p.Detail)
 		}
-		if m, _, err := w.fleet.ListMoves(ctx, cluster+"/nodes/"+h.name, fleet.Page{}); err != nil || len(m) != 1 ||
+		if m, _, err := w.fleet.ListMoves(ctx, cluster+"/nodes/"+h.name, registry.Page{}); err != nil || len(m) != 1 ||
 			m[0].Outcome != "proven" {
 			t.Errorf("%s: %+v %v", h.name, m, err)
 		} else {

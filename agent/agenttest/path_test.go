@@ -9,9 +9,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
@@ -31,11 +31,11 @@ func ring(t *testing.T, change ...func(*world, *host)) (*world, *host, *host) {
 		h.start()
 	}
 	for _, h := range []*host{a, b} {
-		h.await("installed before the first start", func(s fleet.Store) bool { return s.State == "installed-unproven" })
+		h.await("installed before the first start", func(s registry.Store) bool { return s.State == "installed-unproven" })
 		h.cass.Restart(t)
 	}
 	for _, h := range []*host{a, b} {
-		h.await("proved after the first start", func(s fleet.Store) bool { return s.State == "proven" && s.Proven == s.Leaf })
+		h.await("proved after the first start", func(s registry.Store) bool { return s.State == "proven" && s.Proven == s.Leaf })
 	}
 	return w, a, b
 }
@@ -47,7 +47,7 @@ func TestANodeIsObservedThenInstalledThenProvedByItsNeighbour(t *testing.T) {
 	a.conf.Mode = "observe"
 	a.start()
 	w.await("joined", func() bool { return a.view().Incarnation == 1 })
-	a.await("seen", func(s fleet.Store) bool { return s.State == "absent" })
+	a.await("seen", func(s registry.Store) bool { return s.State == "absent" })
 	if entries, _ := os.ReadDir(a.conf.Cassandra[0].StoreRoots[0]); len(entries) != 0 {
 		t.Fatalf("mode observe wrote %v", entries)
 	}
@@ -61,7 +61,7 @@ func TestANodeIsObservedThenInstalledThenProvedByItsNeighbour(t *testing.T) {
 	a.start()
 	b.start()
 	for _, h := range []*host{a, b} {
-		h.await("installed", func(s fleet.Store) bool { return s.State == "installed-unproven" })
+		h.await("installed", func(s registry.Store) bool { return s.State == "installed-unproven" })
 		if h.leaf() == nil {
 			t.Fatalf("%s has no leaf on disk", h.name)
 		}
@@ -69,8 +69,8 @@ func TestANodeIsObservedThenInstalledThenProvedByItsNeighbour(t *testing.T) {
 	a.cass.Restart(t)
 	b.cass.Restart(t)
 	for _, h := range []*host{a, b} {
-		h.await("proved", func(s fleet.Store) bool { return s.State == "proven" })
-		moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/"+h.name, fleet.Page{})
+		h.await("proved", func(s registry.Store) bool { return s.State == "proven" })
+		moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/"+h.name, registry.Page{})
 		must(t, err)
 		byOther := 0
 		for _, p := range moves[0].Proofs {
@@ -96,7 +96,7 @@ func TestARenewalIsServedAndProvedByTheNeighbour(t *testing.T) {
 	before := a.leaf()
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test", ann)
 	must(t, err)
-	a.await("renewed", func(s fleet.Store) bool {
+	a.await("renewed", func(s registry.Store) bool {
 		return s.State == "proven" && s.Installed == s.Generation && s.Proven == s.Leaf &&
 			s.Leaf != certificate.Hex(certificate.Fingerprint(before.Raw))
 	})
@@ -112,7 +112,7 @@ func TestAReloadThatDoesNothingIsRolledBack(t *testing.T) {
 	a.cass.IgnoreReloads(true)
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test", ann)
 	must(t, err)
-	a.await("rolled back", func(s fleet.Store) bool { return s.State == "rolled-back" })
+	a.await("rolled back", func(s registry.Store) bool { return s.State == "rolled-back" })
 	if !a.leaf().Equal(before) {
 		t.Error("the old leaf is not back on disk")
 	}
@@ -120,7 +120,7 @@ func TestAReloadThatDoesNothingIsRolledBack(t *testing.T) {
 	a.cass.IgnoreReloads(false)
 	_, err = w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test again", ann)
 	must(t, err)
-	a.await("renewed after all", func(s fleet.Store) bool { return s.State == "proven" && s.Installed == s.Generation })
+	a.await("renewed after all", func(s registry.Store) bool { return s.State == "proven" && s.Installed == s.Generation })
 	if a.leaf().Equal(before) {
 		t.Error("nothing was renewed")
 	}
@@ -134,7 +134,7 @@ func TestACertificateWithWrongNamesIsNotWritten(t *testing.T) {
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test", ann)
 	must(t, err)
 	w.await("a refused move", func() bool {
-		moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", fleet.Page{})
+		moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", registry.Page{})
 		must(t, err)
 		return len(moves) > 0 && moves[0].Outcome == "refused"
 	})
@@ -152,9 +152,9 @@ func TestATruncatedStoreIsRestoredOnceThenContested(t *testing.T) {
 	if l := a.leaf(); l == nil || !l.Equal(before) {
 		t.Fatal("the store is not restored")
 	}
-	a.await("proven again", func(s fleet.Store) bool { return s.State == "proven" })
+	a.await("proven again", func(s registry.Store) bool { return s.State == "proven" })
 	must(t, os.Truncate(a.cass.Store.KeystorePath, 10))
-	a.await("contested", func(s fleet.Store) bool { return s.State == "contested" })
+	a.await("contested", func(s registry.Store) bool { return s.State == "contested" })
 	if data, _ := os.ReadFile(a.cass.Store.KeystorePath); len(data) != 10 {
 		t.Error("a contested store was written")
 	}
@@ -166,7 +166,7 @@ func TestATruncatedStoreIsRestoredOnceThenContested(t *testing.T) {
 		Hold: a.conf.HoldFile, Reloader: a.cass, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	must(t, other.Release(t.Context(), install.Site{Instance: a.cass.Instance(), Store: a.cass.Store}))
-	a.await("foreign", func(s fleet.Store) bool { return s.State == "foreign" })
+	a.await("foreign", func(s registry.Store) bool { return s.State == "foreign" })
 }
 
 func TestAHeldNodeDoesNothingUntilReleased(t *testing.T) {
@@ -185,7 +185,7 @@ func TestAHeldNodeDoesNothingUntilReleased(t *testing.T) {
 		t.Fatal("a held node was changed")
 	}
 	must(t, os.Remove(a.conf.HoldFile))
-	a.await("renewed when released", func(s fleet.Store) bool { return s.State == "proven" && s.Installed == s.Generation })
+	a.await("renewed when released", func(s registry.Store) bool { return s.State == "proven" && s.Installed == s.Generation })
 }
 
 func TestAnAgentOutlivesItsControllers(t *testing.T) {
@@ -201,7 +201,7 @@ func TestAnAgentOutlivesItsControllers(t *testing.T) {
 	w.listen(address)
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test", ann)
 	must(t, err)
-	a.await("renewed after the controllers came back", func(s fleet.Store) bool {
+	a.await("renewed after the controllers came back", func(s registry.Store) bool {
 		return s.State == "proven" && s.Installed == s.Generation
 	})
 	if got := a.view().Agent.Mode; got != "manage" {

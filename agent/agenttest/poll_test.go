@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
@@ -21,14 +21,14 @@ func polled(w *world) *host {
 	h := newHost(w, "n1", keystore.PKCS12)
 	h.conf.Cassandra[0].Reload.Way = "poll"
 	h.start()
-	h.await("installed", func(s fleet.Store) bool { return s.State == "installed-unproven" })
+	h.await("installed", func(s registry.Store) bool { return s.State == "installed-unproven" })
 	h.cass.Restart(w.t)
-	h.await("proven", func(s fleet.Store) bool { return s.State == "proven" && s.Leaf == s.Proven })
+	h.await("proven", func(s registry.Store) bool { return s.State == "proven" && s.Leaf == s.Proven })
 	return h
 }
 
 // renewal requests a renewal, and returns once the files are written and the agent waits for the poll.
-func (h *host) renewal() (claim fleet.Move) {
+func (h *host) renewal() (claim registry.Move) {
 	h.t.Helper()
 	_, err := h.w.fleet.RequestRenewal(h.t.Context(), cluster+"/nodes/n1", "", "for the test", ann)
 	must(h.t, err)
@@ -63,7 +63,7 @@ func TestANodeWithoutAWayToReloadIsGivenTheTimeOfCassandrasOwnLook(t *testing.T)
 		t.Fatalf("the claim is %+v", v.Claim)
 	}
 	h.cass.Poll()
-	h.await("renewed and proved", func(s fleet.Store) bool { return s.State == "proven" && s.Leaf == s.Proven && s.Leaf != before })
+	h.await("renewed and proved", func(s registry.Store) bool { return s.State == "proven" && s.Leaf == s.Proven && s.Leaf != before })
 	w.await("it waits no longer", func() bool { v := h.view(); return v.Claim == nil && v.Instance.Reload.Waits == "" })
 	if n := h.cass.Reloads(); n != 0 {
 		t.Errorf("Cassandra was reloaded %d times", n)
@@ -77,7 +77,7 @@ func TestACassandraThatNeverLooksKeepsItsOldCertificate(t *testing.T) {
 	before := h.leaf()
 	h.renewal()
 	w.leap(install.PollBound + time.Second)
-	h.await("turned back", func(s fleet.Store) bool { return s.State == "rolled-back" })
+	h.await("turned back", func(s registry.Store) bool { return s.State == "rolled-back" })
 	if now := h.leaf(); !now.Equal(before) {
 		t.Errorf("the certificate on disk is %s, not %s", now.SerialNumber, before.SerialNumber)
 	}
@@ -95,10 +95,10 @@ func TestAnAgentThatStopsWhileItWaitsGoesOnAfterItsStart(t *testing.T) {
 		t.Errorf("it stopped after %s", took)
 	}
 	h.start()
-	h.await("written, and not proved", func(s fleet.Store) bool { return s.State == "installed-unproven" && s.Leaf != before })
+	h.await("written, and not proved", func(s registry.Store) bool { return s.State == "installed-unproven" && s.Leaf != before })
 	h.cass.Poll()
 	w.leap(2 * install.Again)
-	h.await("proved", func(s fleet.Store) bool { return s.State == "proven" && s.Leaf == s.Proven && s.Leaf != before })
+	h.await("proved", func(s registry.Store) bool { return s.State == "proven" && s.Leaf == s.Proven && s.Leaf != before })
 }
 
 // The controllers learn of the new leaf only by the report of its move, and refuse that report after a newer claim.
@@ -125,7 +125,7 @@ func TestAReportThatIsLateGoesBeforeTheNextClaim(t *testing.T) {
 			}
 			w.spy.Store(&spy)
 			h.start()
-			h.await("proved", func(s fleet.Store) bool { return s.State == "proven" && s.Leaf == s.Proven && s.Leaf != before })
+			h.await("proved", func(s registry.Store) bool { return s.State == "proven" && s.Leaf == s.Proven && s.Leaf != before })
 		})
 	}
 }

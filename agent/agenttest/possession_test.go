@@ -14,10 +14,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
@@ -61,7 +61,7 @@ func TestANodeJoinsByPossessionOnceAPersonApproves(t *testing.T) {
 	}
 	_, err = w.joining.DecideJoin(t.Context(), request.Name, true, "I know this host", ann)
 	must(t, err)
-	h.await("seen as another CA's", func(s fleet.Store) bool { return s.State == "foreign" })
+	h.await("seen as another CA's", func(s registry.Store) bool { return s.State == "foreign" })
 	if v := h.view(); v.Incarnation != 1 || v.State != "active" {
 		t.Errorf("node = %+v", v)
 	}
@@ -79,7 +79,7 @@ func onboarded(t *testing.T, ca *cassandratest.CA, names ...string) (*world, []*
 	for i, n := range names {
 		h := foreign(w, ca, n, []keystore.Format{keystore.PKCS12, keystore.PEM, keystore.JKS}[i%3])
 		h.start()
-		h.await("observed", func(s fleet.Store) bool { return s.State == "foreign" && s.Installed == 0 })
+		h.await("observed", func(s registry.Store) bool { return s.State == "foreign" && s.Installed == 0 })
 		hosts = append(hosts, h)
 	}
 	return w, hosts
@@ -113,7 +113,7 @@ func TestARingOfAnotherCATakesOurTrustAndKeepsItsLeavesAndAnchors(t *testing.T) 
 	}
 	must(t, w.fleet.Onboard(t.Context(), cluster, "trust first", ann))
 	for _, h := range hosts {
-		h.await("trust first", func(s fleet.Store) bool { return s.State == "foreign" && s.Installed > 0 && s.Proven == s.Leaf })
+		h.await("trust first", func(s registry.Store) bool { return s.State == "foreign" && s.Installed > 0 && s.Proven == s.Leaf })
 		got := trusts(t, h)
 		if len(got) != 3 || !slices.ContainsFunc(got, ca.Root.Equal) || !slices.ContainsFunc(got, unknown.Root.Equal) {
 			t.Errorf("%s trusts %d anchors", h.name, len(got))
@@ -121,7 +121,7 @@ func TestARingOfAnotherCATakesOurTrustAndKeepsItsLeavesAndAnchors(t *testing.T) 
 		if !h.leaf().Equal(before[h.name]) {
 			t.Errorf("%s has another leaf", h.name)
 		}
-		moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/"+h.name, fleet.Page{})
+		moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/"+h.name, registry.Page{})
 		must(t, err)
 		if len(moves) != 1 || moves[0].Kind != "trust" || moves[0].Outcome != "proven" || moves[0].Certificate != "" {
 			t.Errorf("%s moved so: %+v", h.name, moves)
@@ -139,7 +139,7 @@ func TestARingOfAnotherCATakesOurTrustAndKeepsItsLeavesAndAnchors(t *testing.T) 
 	})
 	cassandratest.Write(t, h.cass.Store, ca.Leaf(), ca.Root) // the owner's renewal is not overwritten
 	leaf := h.leaf()
-	h.await("their new leaf", func(s fleet.Store) bool { return s.Leaf == certificate.Hex(certificate.Fingerprint(leaf.Raw)) })
+	h.await("their new leaf", func(s registry.Store) bool { return s.Leaf == certificate.Hex(certificate.Fingerprint(leaf.Raw)) })
 	if got := trusts(t, h); len(got) != 1 {
 		t.Errorf("a released node was changed: %d anchors", len(got))
 	}
@@ -157,12 +157,12 @@ func TestTheLeafOfAnotherCAIsTakenOverWhenItIsAsked(t *testing.T) {
 	w, hosts := onboarded(t, ca, "p1", "p2")
 	must(t, w.fleet.Onboard(t.Context(), cluster, "trust first", ann))
 	for _, h := range hosts {
-		h.await("trust first", func(s fleet.Store) bool { return s.State == "foreign" && s.Installed > 0 && s.Proven == s.Leaf })
+		h.await("trust first", func(s registry.Store) bool { return s.State == "foreign" && s.Installed > 0 && s.Proven == s.Leaf })
 	}
 	h, before := hosts[0], hosts[0].leaf()
 	h.cass.IgnoreReloads(true)
 	w.takeOver(h)
-	h.await("rolled back", func(s fleet.Store) bool {
+	h.await("rolled back", func(s registry.Store) bool {
 		return s.State == "rolled-back" || s.State == "foreign" && s.Installed < s.Generation
 	})
 	h.did("install failed")
@@ -183,7 +183,7 @@ func TestTheLeafOfAnotherCAIsTakenOverWhenItIsAsked(t *testing.T) {
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/p1", "", "from now on a renewal is one like any other", ann)
 	must(t, err)
 	taken := h.leaf()
-	h.await("renewed", func(s fleet.Store) bool {
+	h.await("renewed", func(s registry.Store) bool {
 		return done(s) && s.Leaf != certificate.Hex(certificate.Fingerprint(taken.Raw))
 	})
 }

@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 )
@@ -108,7 +108,7 @@ func TestTheProgramJoinsInstallsSurvivesAKillAndStaysSmall(t *testing.T) {
 	}
 
 	pid, kill := start(t, bin, conf)
-	h.await("installed by the program", func(s fleet.Store) bool { return s.State == "installed-unproven" })
+	h.await("installed by the program", func(s registry.Store) bool { return s.State == "installed-unproven" })
 	if rss := resident(t, pid); rss > 30<<20 {
 		t.Errorf("the agent has %d MiB resident, at most 30 are allowed", rss>>20)
 	} else {
@@ -202,7 +202,7 @@ func TestACopiedDiskStopsBothAndIsPutRight(t *testing.T) {
 	bin := program(t)
 	a := newHost(w, "n1", keystore.PKCS12)
 	a.start()
-	a.await("installed", func(s fleet.Store) bool { return s.State == "installed-unproven" })
+	a.await("installed", func(s registry.Store) bool { return s.State == "installed-unproven" })
 
 	// The disk is copied while the agent runs, and started on another machine.
 	b := newHost(w, "n2", keystore.PKCS12)
@@ -236,7 +236,7 @@ func TestACopiedDiskStopsBothAndIsPutRight(t *testing.T) {
 		t.Error("a suspended agent has changed its store")
 	}
 	must(t, w.fleet.Resume(t.Context(), a.view().Name, "the copy is sealed", ann))
-	a.await("the original works again", func(s fleet.Store) bool { return s.Installed >= generation })
+	a.await("the original works again", func(s registry.Store) bool { return s.Installed >= generation })
 	b.start()
 	w.await("the copy is a node of its own", func() bool { return b.view().Incarnation == 1 && b.view().State == record.Active })
 	if a.view().State != record.Active || a.view().Incarnation != 1 {
@@ -259,7 +259,7 @@ func TestEnsureStopsCassandraOnlyForATornStoreOfOurs(t *testing.T) {
 	}
 	ensure("no stores yet", 0, "store-absent")
 	h.start()
-	h.await("installed", func(s fleet.Store) bool { return s.State == "installed-unproven" })
+	h.await("installed", func(s registry.Store) bool { return s.State == "installed-unproven" })
 	w.await("the status knows what is wanted", func() bool { return len(h.status().Wanted) > 0 })
 	ensure("installed by CSM, agent running", 0, "")
 	must(t, h.end())
@@ -312,19 +312,19 @@ func TestOurAnchorTakenOutTwiceWithinADayIsContested(t *testing.T) {
 	must(t, err)
 	must(t, w.fleet.Onboard(t.Context(), cluster, "trust first", ann))
 	for _, h := range hosts {
-		h.await("trust first", func(s fleet.Store) bool { return s.Installed > 0 && s.Proven == s.Leaf })
+		h.await("trust first", func(s registry.Store) bool { return s.Installed > 0 && s.Proven == s.Leaf })
 	}
 	moves := func() int {
-		all, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/p1", fleet.Page{})
+		all, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/p1", registry.Page{})
 		must(t, err)
 		return len(all)
 	}
 	once := moves()
 	must(t, os.WriteFile(h.cass.Store.TruststorePath, theirs, 0o600))
 	w.await("put in once more, by a move of its own", func() bool { return moves() > once && len(trusts(t, h)) == 2 })
-	h.await("proved", func(s fleet.Store) bool { return s.Installed > 0 && s.Proven == s.Leaf })
+	h.await("proved", func(s registry.Store) bool { return s.Installed > 0 && s.Proven == s.Leaf })
 	must(t, os.WriteFile(h.cass.Store.TruststorePath, theirs, 0o600))
-	h.await("contested", func(s fleet.Store) bool { return s.State == "contested" })
+	h.await("contested", func(s registry.Store) bool { return s.State == "contested" })
 	w.await("the agent says so", func() bool { return h.next().Reason == "store-contested" })
 	if got := trusts(t, h); len(got) != 1 {
 		t.Errorf("a contested store was written: %d anchors", len(got))
@@ -338,6 +338,6 @@ func TestOurAnchorTakenOutTwiceWithinADayIsContested(t *testing.T) {
 		t.Fatalf("release: %d %s %s", exit, out, errs)
 	}
 	h.start()
-	h.await("trusted again", func(s fleet.Store) bool { return s.State == "foreign" && s.Installed > 0 && s.Proven == s.Leaf })
+	h.await("trusted again", func(s registry.Store) bool { return s.State == "foreign" && s.Installed > 0 && s.Proven == s.Leaf })
 	w.await("in the files", func() bool { return len(trusts(t, h)) == 2 })
 }

@@ -12,9 +12,9 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
@@ -68,7 +68,7 @@ func (h *host) proven() (p move.Proven) {
 	return p
 }
 
-func done(s fleet.Store) bool {
+func done(s registry.Store) bool {
 	return s.State == "proven" && s.Installed == s.Generation && !s.Unproved
 }
 
@@ -150,7 +150,7 @@ func TestTrustThatIsNotThereIsNotProved(t *testing.T) {
 	w.above.trust = []string{next.Name}
 	w.raise(a, agentv1.MoveKind_MOVE_KIND_TRUST, "")
 	a.did("install failed")
-	moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", fleet.Page{Size: 1})
+	moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", registry.Page{Size: 1})
 	must(t, err)
 	refused := 0
 	for _, p := range moves[0].Proofs {
@@ -176,7 +176,7 @@ func TestALeafOfAnotherCAIsNotWrittenBeforeItsTrustIsThere(t *testing.T) {
 	next, _, _ := w.second()
 	w.raise(a, agentv1.MoveKind_MOVE_KIND_RENEW, next.Name)
 	a.did("install failed")
-	moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", fleet.Page{Size: 1})
+	moves, _, err := w.fleet.ListMoves(t.Context(), cluster+"/nodes/n1", registry.Page{Size: 1})
 	must(t, err)
 	if moves[0].Outcome != "refused" || !a.leaf().Equal(old) {
 		t.Errorf("the move is %+v", moves[0])

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 )
@@ -106,7 +106,7 @@ func takenBack(t *testing.T, w *world, a *host, stopped *atomic.Pointer[time.Tim
 	w.await("it says why it waits", func() bool { n := a.next(); return n.Wants == "install" && n.Reason == reason })
 	w.leap(50 * time.Second) // a move that failed is tried again after a while
 	again()
-	a.await("renewed once it may", func(s fleet.Store) bool {
+	a.await("renewed once it may", func(s registry.Store) bool {
 		return s.State == "proven" && s.Leaf != certificate.Hex(certificate.Fingerprint(before.Raw))
 	})
 }

@@ -29,11 +29,11 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -59,7 +59,7 @@ const (
 type world struct {
 	t       *testing.T
 	log     *statetest.Log
-	fleet   *fleet.Fleet
+	fleet   *registry.Fleet
 	joining *joining.Joining
 	door    *issuance.Issuance
 	cas     *authority.Authorities
@@ -125,7 +125,7 @@ func newWorld(t *testing.T) *world {
 	above := &rotator{}
 	w := &world{t: t, above: above,
 		log: statetest.New(t, fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
-			fleet.Module(above), joining.Module(), above.module())...)}
+			registry.Module(above), joining.Module(), above.module())...)}
 	// The controller's clock is a fake one; it is made to follow the real one, which the agent has.
 	w.log.Clock.Advance(time.Since(statetest.Start))
 	follow, stopClock := context.WithCancel(context.Background())
@@ -164,11 +164,11 @@ func newWorld(t *testing.T) *world {
 	must(t, err)
 	w.door = issuance.New(cas, w.log, w.log.Clock, rand.Reader, issuance.Options{})
 	w.joining = joining.New(w.log.Store, w.log, w.log.Clock)
-	w.fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(ctx context.Context, name string) ([][]byte, error) {
+	w.fleet = registry.New(w.log.Store, w.log, w.log.Clock, func(ctx context.Context, name string) ([][]byte, error) {
 		anchors, err := cas.Anchors(ctx, name)
 		return certificate.Raw(anchors), err
 	})
-	_, err = w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: ca.Name, Region: "eu"}, ann)
+	_, err = w.fleet.CreateCluster(ctx, registry.ClusterSpec{Name: cluster, Authority: ca.Name, Region: "eu"}, ann)
 	must(t, err)
 	free, err := port.Free()
 	must(t, err)
@@ -347,17 +347,17 @@ func (h *host) did(word string) {
 	}
 }
 
-func (h *host) view() fleet.Node {
+func (h *host) view() registry.Node {
 	h.t.Helper()
 	n, err := h.w.fleet.GetNode(h.t.Context(), cluster+"/nodes/"+h.name)
 	must(h.t, err)
 	return n
 }
 
-func (h *host) store() fleet.Store {
+func (h *host) store() registry.Store {
 	v := h.view()
 	if len(v.Stores) == 0 {
-		return fleet.Store{}
+		return registry.Store{}
 	}
 	return v.Stores[0]
 }
@@ -371,7 +371,7 @@ func (h *host) leaf() *x509.Certificate {
 	return c.Leaf
 }
 
-func (h *host) await(what string, cond func(fleet.Store) bool) {
+func (h *host) await(what string, cond func(registry.Store) bool) {
 	h.t.Helper()
 	h.w.await(h.name+": "+what, func() bool { return cond(h.store()) })
 }

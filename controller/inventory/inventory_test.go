@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -38,7 +38,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t}
-	f.Log = statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(), scan.Module(), access.Module(),
+	f.Log = statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), registry.Module(), scan.Module(), access.Module(),
 		f.rows.Module())
 	key, template := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), &x509.Certificate{SerialNumber: big.NewInt(1)}
 	var err error

@@ -28,7 +28,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/review"
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/pods"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/pods/podsapi"
@@ -48,6 +47,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectionapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/reopening"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/reopening/reopeningapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/expiryapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/forecast"
@@ -113,7 +113,7 @@ var features = []struct {
 		Services.issuance},
 	{serverkeys.Module(), nil},
 	{acme.Module(), Services.acme},
-	{fleet.Module(rollout.Gate{}, rotation.Guard(), migration.Gate{}), Services.fleet},
+	{registry.Module(rollout.Gate{}, rotation.Guard(), migration.Gate{}), Services.fleet},
 	{joining.Module(), nil},
 	{pods.Module(), func(s Services) feature.Feature { return podsapi.Feature(s.Env) }},
 	{gateway.Module(), Services.gateways},
@@ -147,7 +147,7 @@ var features = []struct {
 	{state.Module{Name: "keyspace"}, Services.keyspace},
 	{state.Module{Name: "logfile"}, func(s Services) feature.Feature { return logfile.Feature(s.Env, s.Config.AuditLog, s.auditLog()) }},
 	{outbox.Module(), Services.ledger},
-	{archive.Module(archiveSources, ledger.PruneHistory, fleet.PruneHistory, rotation.PruneRollouts), Services.archive},
+	{archive.Module(archiveSources, ledger.PruneHistory, registry.PruneHistory, rotation.PruneRollouts), Services.archive},
 	{archivering.Module(auditarchive.Source(), outbox.ToCassandra), Services.history},
 	{backup.Module(), Services.backup},
 	{state.Module{Name: "s3"}, Services.buckets},

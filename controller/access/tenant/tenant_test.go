@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
@@ -20,7 +20,7 @@ import (
 )
 
 func released(t *testing.T) (*statetest.Log, *tenant.Tenants) {
-	log := statetest.Released(t, fleettables.Complete(fleet.Module(rollout.Gate{}, rotation.Guard()), authority.Module(), rules.Module(),
+	log := statetest.Released(t, fleettables.Complete(registry.Module(rollout.Gate{}, rotation.Guard()), authority.Module(), rules.Module(),
 		ledger.Module(authority.Issuers{}), tenant.Module())...)
 	return log, tenant.New(log.Store, log, log.Clock)
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/reopening"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -48,7 +48,7 @@ func (d directory) HasLeft(_ context.Context, user, group string) (bool, error) 
 }
 
 func newFixture(t *testing.T) *fixture {
-	f := &fixture{Log: statetest.New(t, fleet.Module(), Module(), person.Module(nil),
+	f := &fixture{Log: statetest.New(t, registry.Module(), Module(), person.Module(nil),
 		restriction.Module(), push.Module(), orders.Module(), protection.Module(), reopening.Module(),
 		login.Module(login.Hooks{Holdings: person.Holdings{GroupHolding}})), t: t, directory: directory{}}
 	f.service = New(feature.Env{Store: f.Store, Log: f.Log, Clock: f.Clock}, Deps{Directories: map[string]Directory{"corp": f.directory}})

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -22,7 +22,7 @@ func TestAPersonalLoginNamesItsPerson(t *testing.T) {
 }
 
 func TestAPersonalLoginEndsWithItsUserAlsoAfterARename(t *testing.T) {
-	log := statetest.New(t, fleet.Module(), Module(), state.Module{Name: "without a ring", Commands: func(r *state.Registry) {
+	log := statetest.New(t, registry.Module(), Module(), state.Module{Name: "without a ring", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *clusterv1.DatabaseRoleChange) (*clusterv1.Empty, error) {
 			if err := applyChange(a, prod, c); err != nil {
 				return nil, err

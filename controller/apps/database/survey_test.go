@@ -5,8 +5,8 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -14,7 +14,7 @@ import (
 
 func TestOnlyASurveyOfAllNodesShowsThatABundleWasReplaced(t *testing.T) {
 	t.Parallel()
-	log := statetest.New(t, fleet.Module(), Module())
+	log := statetest.New(t, registry.Module(), Module())
 	log.Must(t, &clusterv1.CreateCluster{Name: prod, Uid: "prod", Authority: "tenants/default/authorities/main", Anchors: [][]byte{{1}}})
 	log.Must(t, connect("csm"))
 

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -16,7 +16,7 @@ import (
 
 func TestOnlyALiveRoleOfTheAPIIsUpdated(t *testing.T) {
 	const cluster = "tenants/default/clusters/prod"
-	log := statetest.New(t, fleet.Module(), Module(), state.Module{Name: "without a ring", Commands: func(r *state.Registry) {
+	log := statetest.New(t, registry.Module(), Module(), state.Module{Name: "without a ring", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *clusterv1.DatabaseRoleChange) (*clusterv1.Empty, error) {
 			return &clusterv1.Empty{}, applyChange(a, cluster, c)
 		})

@@ -54,7 +54,7 @@ var Kind = &stored.Kind[Gateway]{
 	Reasons: stored.Reasons{Missing: "no-gateway", Exists: "gateway-exists", TooMany: "gateway-limit"},
 }
 
-// Module returns the tables and commands of this package. It needs those of package fleet in the same state.
+// Module returns the tables and commands of this package. It needs those of package registry in the same state.
 func Module() state.Module {
 	return Kind.AddTo(state.Module{
 		Name:        "gateway",

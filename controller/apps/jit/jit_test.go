@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -40,7 +40,7 @@ func (b *bundles) CreateTemporary(_ context.Context, t Temporary, _ string) (Bun
 // newService has one node, which asks for no login.
 func newService(t *testing.T) (Service, *statetest.Log, *bundles) {
 	var rows statetest.Seeder
-	log, b := statetest.New(t, fleettables.Complete(fleet.Module(), database.Module(), Module(), rows.Module())...), &bundles{}
+	log, b := statetest.New(t, fleettables.Complete(registry.Module(), database.Module(), Module(), rows.Module())...), &bundles{}
 	instance, err := proto.Marshal(&agentv1.InstanceFacts{Authenticator: "AllowAllAuthenticator"})
 	if err != nil {
 		t.Fatal(err)

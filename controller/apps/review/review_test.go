@@ -10,8 +10,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -67,7 +67,7 @@ func (f *fixture) RevokeVersion(_ context.Context, _ string, number uint32, _, _
 }
 
 func newFixture(t *testing.T, recordedAs, listedAs string) *fixture {
-	f := &fixture{Log: statetest.New(t, fleet.Module(), database.Module(), Module()),
+	f := &fixture{Log: statetest.New(t, registry.Module(), database.Module(), Module()),
 		login: Login{Role: "shop", Source: listedAs, Holder: "tenants/default/bundles/shop"}}
 	f.bundle.Versions = []bundle.Version{{Number: 1, Role: "shop", State: bundle.Active}, {Number: 2, Role: "shop2", State: bundle.Active}}
 	f.service = Service{Database: database.New(feature.Env{Store: f.Store, Log: f.Log, Clock: f.Clock}, database.Deps{}), Bundles: f}

@@ -12,10 +12,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -23,13 +23,13 @@ import (
 
 // Cluster is one Cassandra ring.
 type Cluster struct {
-	fleet.Cluster
+	registry.Cluster
 	ETag   string            `json:"etag"`
 	Labels map[string]string `json:"labels,omitempty"`
 	State  string            `json:"state" enum:"active,frozen,released"`
 }
 
-func clusterOf(c fleet.Cluster) Cluster {
+func clusterOf(c registry.Cluster) Cluster {
 	out := Cluster{Cluster: c, ETag: FrozenETag(c.Revision, c.Frozen), State: frozenState(c.Frozen)}
 	if c.Released != nil {
 		out.State = "released"
@@ -111,14 +111,14 @@ func (s *api) clusters() {
 				Region        string `json:"region,omitempty" maxLength:"63" doc:"prefer issuers of this region"`
 			}
 		}) (*rest.One[Cluster], error) {
-			spec := fleet.ClusterSpec{Name: resource.Cluster(in.Tenant, in.Body.ID), CassandraName: in.Body.CassandraName,
+			spec := registry.ClusterSpec{Name: resource.Cluster(in.Tenant, in.Body.ID), CassandraName: in.Body.CassandraName,
 				Authority: rest.FullName(in.Tenant, "authority", in.Body.Authority), Region: in.Body.Region}
 			if err := rest.Authorize(ctx, "authority:get", spec.Authority); err != nil {
 				return nil, err
 			}
 			c, err := s.Fleet.CreateCluster(ctx, spec, rest.Actor(ctx))
 			if rest.Effect(err) == nil && err != nil {
-				return &rest.One[Cluster]{Body: Cluster{Cluster: fleet.Cluster{Name: spec.Name, Authority: spec.Authority,
+				return &rest.One[Cluster]{Body: Cluster{Cluster: registry.Cluster{Name: spec.Name, Authority: spec.Authority,
 					CassandraName: spec.CassandraName, Region: spec.Region}, State: "active"}}, nil
 			}
 			out := clusterOf(c)
@@ -154,8 +154,8 @@ func (s *api) clusters() {
 
 // ClusterExpiries is what the next owner of a cluster must renew, beside the certificates of its nodes.
 type ClusterExpiries struct {
-	Expiries      []fleet.ClusterExpiry `json:"expiries" doc:"the first to expire comes first"`
-	NextPageToken string                `json:"nextPageToken,omitempty" doc:"set if more follow"`
+	Expiries      []registry.ClusterExpiry `json:"expiries" doc:"the first to expire comes first"`
+	NextPageToken string                   `json:"nextPageToken,omitempty" doc:"set if more follow"`
 }
 
 // expiryCursor is the position after a page: so many entries of that time were listed. It holds no name, because those may be hidden.
@@ -167,7 +167,7 @@ type expiryCursor struct {
 const cursorFormat = "%d.%d"
 
 // pageOfExpiries returns the page after the cursor, and the next token. all starts at the cursor's time. A size of 0 takes all.
-func pageOfExpiries(all []fleet.ClusterExpiry, after expiryCursor, size int) ([]fleet.ClusterExpiry, string) {
+func pageOfExpiries(all []registry.ClusterExpiry, after expiryCursor, size int) ([]registry.ClusterExpiry, string) {
 	start := 0
 	for start < min(len(all), int(after.listed)) && all[start].NotAfter.UnixMilli() == after.notAfterMs {
 		start++
@@ -178,7 +178,7 @@ func pageOfExpiries(all []fleet.ClusterExpiry, after expiryCursor, size int) ([]
 	}
 
 	last := all[end-1].NotAfter
-	first := slices.IndexFunc(all, func(e fleet.ClusterExpiry) bool { return e.NotAfter.Equal(last) })
+	first := slices.IndexFunc(all, func(e registry.ClusterExpiry) bool { return e.NotAfter.Equal(last) })
 	return all[start:end], fmt.Sprintf(cursorFormat, last.UnixMilli(), end-first)
 }
 
@@ -212,12 +212,12 @@ func (s *api) clusterExpiries() {
 
 			page, next := pageOfExpiries(all, after, in.PageSize)
 			page, err = visibleExpiries(ctx, page)
-			return &rest.Body[ClusterExpiries]{Body: ClusterExpiries{append([]fleet.ClusterExpiry{}, page...), next}}, err
+			return &rest.Body[ClusterExpiries]{Body: ClusterExpiries{append([]registry.ClusterExpiry{}, page...), next}}, err
 		})
 }
 
 // visibleExpiries hides the names of the tenant's certificates from a caller who may not read them. Their dates stay.
-func visibleExpiries(ctx context.Context, all []fleet.ClusterExpiry) ([]fleet.ClusterExpiry, error) {
+func visibleExpiries(ctx context.Context, all []registry.ClusterExpiry) ([]registry.ClusterExpiry, error) {
 	reach, err := rest.ReachOf(ctx, "certificate:get")
 	if err != nil {
 		return nil, err

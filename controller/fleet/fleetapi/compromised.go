@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -16,11 +16,11 @@ func (d Deps) replaceCompromisedLoop() feature.Loop {
 	return feature.Loop{Name: "replace certificates with compromised keys", AfterRestore: feature.Live, Leader: true,
 		Every: 5 * time.Second,
 		Run: func(ctx context.Context) error {
-			var leaves []fleet.Leaf
+			var leaves []registry.Leaf
 			err := d.Env.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 				found, err := lookup.CompromisedLeaves(ctx, q, d.Env.Clock.Now())
 				for _, c := range found {
-					leaves = append(leaves, fleet.Leaf{Node: c.Node, Store: c.Store, SHA256: c.SHA256})
+					leaves = append(leaves, registry.Leaf{Node: c.Node, Store: c.Store, SHA256: c.SHA256})
 				}
 				return err
 			})

@@ -14,7 +14,7 @@ var stateRolledBack = health.Define(health.Kind{Type: "state-rolled-back", Scope
 	Doc: "Agents have seen a later state than the controllers have."})
 
 // conditions reports a rolled-back state, which is older than what agents have received from it. The conditions of
-// nodes come from package fleet.
+// nodes come from package registry.
 func (d Deps) conditions(context.Context) ([]health.Condition, error) {
 	nodes := d.Fleet.NodesAhead()
 	if len(nodes) == 0 {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -26,7 +26,7 @@ func (s *api) clusterExists(ctx context.Context, name string) error {
 	if held, err := s.Fleet.HasCluster(ctx, name); err != nil || held {
 		return err
 	}
-	clusters, _, err := s.Fleet.ListClusters(ctx, resource.Segment(name, "tenants"), fleet.Page{Size: rest.MaxPage})
+	clusters, _, err := s.Fleet.ListClusters(ctx, resource.Segment(name, "tenants"), registry.Page{Size: rest.MaxPage})
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
@@ -14,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
@@ -24,7 +24,7 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Env       feature.Env
-	Fleet     *fleet.Fleet
+	Fleet     *registry.Fleet
 	Joining   *joining.Joining
 	Issuance  *issuance.Issuance
 	Rollouts  *rollout.Rollouts
@@ -32,7 +32,7 @@ type Deps struct {
 	Readiness readiness.Sources
 	// Expiries returns what a cluster and its clients depend on, beside the certificates of its nodes: the first ones that
 	// expire at or after a time.
-	Expiries func(ctx context.Context, cluster string, from time.Time, atLeast int) ([]fleet.ClusterExpiry, error)
+	Expiries func(ctx context.Context, cluster string, from time.Time, atLeast int) ([]registry.ClusterExpiry, error)
 	// CapToken shortens the lifetime of a new join token to what the caller may give it.
 	CapToken func(ctx context.Context, wanted time.Duration) (time.Duration, error)
 }
@@ -45,7 +45,7 @@ type api struct {
 // Feature returns the package's routes, metrics and loops.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Conditions: d.conditions, Diagnose: d.Joining.Waits,
-		Events: []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated, trust.Released,
+		Events: []events.Type{registry.ClusterUpdated, record.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated, trust.Released,
 			removal.NodeStolen},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
 		Loops: []feature.Loop{d.replaceCompromisedLoop(),

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 
@@ -67,11 +67,11 @@ func (d Deps) collectTroubles(ctx context.Context, to chan<- prometheus.Metric) 
 
 // failures accumulates failure counts in memory, because the records are pruned and counters must never decrease.
 type failures struct {
-	fleet *fleet.Fleet
+	fleet *registry.Fleet
 
 	mu   sync.Mutex
-	mark fleet.Mark
-	sums map[fleet.Failure]int
+	mark registry.Mark
+	sums map[registry.Failure]int
 }
 
 // collect adds the failures since the last scrape before it reports the totals.
@@ -83,7 +83,7 @@ func (f *failures) collect(ctx context.Context, to chan<- prometheus.Metric) err
 		return err
 	}
 	if f.mark = next; f.sums == nil {
-		f.sums = map[fleet.Failure]int{}
+		f.sums = map[registry.Failure]int{}
 	}
 	for k, n := range list {
 		f.sums[k] += n

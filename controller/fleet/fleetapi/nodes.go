@@ -8,10 +8,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -19,7 +19,7 @@ import (
 
 // Node is one Cassandra node.
 type Node struct {
-	fleet.Node
+	registry.Node
 	ETag   string            `json:"etag"`
 	Labels map[string]string `json:"labels,omitempty"`
 	// Rollout is the node's active rollout. It is set only when a single node is read.
@@ -29,7 +29,7 @@ type Node struct {
 	OwnWhy   string                 `json:"ownWhy,omitempty" doc:"why, without the rollout and the rotation; only for a single node"`
 }
 
-func nodeOf(n fleet.Node) Node { return Node{Node: n, ETag: FrozenETag(n.Revision, n.Frozen)} }
+func nodeOf(n registry.Node) Node { return Node{Node: n, ETag: FrozenETag(n.Revision, n.Frozen)} }
 
 // NodePath is the path of a node.
 type NodePath struct {
@@ -206,7 +206,7 @@ func (s *api) oneNode(ctx context.Context, name string) (*rest.One[Node], error)
 }
 
 // Move is a claim with its outcome and proofs.
-type Move = fleet.Move
+type Move = registry.Move
 
 func (s *api) moves() {
 	rest.Handle(s.API, huma.Operation{OperationID: "listMoves", Method: http.MethodGet,
@@ -219,8 +219,8 @@ func (s *api) moves() {
 			if err := rest.PlainList(in.List, "moves"); err != nil {
 				return nil, err
 			}
-			return rest.Paged(ctx, s.API, in.List, func(m fleet.Move) Move { return m }, func(token string) ([]fleet.Move, string, error) {
-				return s.Fleet.ListMoves(ctx, in.name(), fleet.Page{Size: in.Size(), Token: token})
+			return rest.Paged(ctx, s.API, in.List, func(m registry.Move) Move { return m }, func(token string) ([]registry.Move, string, error) {
+				return s.Fleet.ListMoves(ctx, in.name(), registry.Page{Size: in.Size(), Token: token})
 			})
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "listProofs", Method: http.MethodGet,
@@ -229,14 +229,14 @@ func (s *api) moves() {
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.List
-		}) (*rest.PageOutput[fleet.Proof], error) {
+		}) (*rest.PageOutput[registry.Proof], error) {
 			if err := rest.PlainList(in.List, "proofs"); err != nil {
 				return nil, err
 			}
-			return rest.Paged(ctx, s.API, in.List, func(p fleet.Proof) fleet.Proof { return p },
-				func(token string) ([]fleet.Proof, string, error) {
-					moves, next, err := s.Fleet.ListMoves(ctx, in.name(), fleet.Page{Size: in.Size(), Token: token})
-					var out []fleet.Proof
+			return rest.Paged(ctx, s.API, in.List, func(p registry.Proof) registry.Proof { return p },
+				func(token string) ([]registry.Proof, string, error) {
+					moves, next, err := s.Fleet.ListMoves(ctx, in.name(), registry.Page{Size: in.Size(), Token: token})
+					var out []registry.Proof
 					for _, m := range moves {
 						out = append(out, m.Proofs...)
 					}
@@ -278,7 +278,7 @@ func (s *api) addRolloutAndRotation(ctx context.Context, n *Node) (err error) {
 }
 
 // warnOfDelay says why a requested renewal does not begin now.
-func warnOfDelay(ctx context.Context, n fleet.Node) {
+func warnOfDelay(ctx context.Context, n registry.Node) {
 	switch {
 	case n.Frozen != nil:
 		rest.AddWarning(ctx, "the renewal waits until the freeze of "+resource.Short(n.Frozen.Scope)+" is lifted")

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -90,7 +90,7 @@ func describeAnchor(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 
 // planVersion covers what a plan for a node rests on. The node's ETag does not serve: each report of its agent changes
 // it, so the plan of a busy node could never be confirmed.
-func planVersion(n fleet.Node) string {
+func planVersion(n registry.Node) string {
 	return fmt.Sprintln(n.UID, n.Incarnation, n.State, n.Names.DNS, n.Names.IPs, FrozenETag(0, n.Frozen))
 }
 
@@ -152,11 +152,11 @@ func (s *api) describeReplace(ctx context.Context, c *rest.Call, p *plan.Plan) e
 }
 
 // describeStores sets the version of a cluster's plan, and calls describe for each store of its nodes.
-func (s *api) describeStores(ctx context.Context, cluster string, p *plan.Plan, describe func(fleet.Node, fleet.Store)) (err error) {
+func (s *api) describeStores(ctx context.Context, cluster string, p *plan.Plan, describe func(registry.Node, registry.Store)) (err error) {
 	if p.Version, err = s.clusterETag(ctx, cluster); err != nil {
 		return err
 	}
-	for page := (fleet.Page{Size: rest.MaxPage}); ; {
+	for page := (registry.Page{Size: rest.MaxPage}); ; {
 		nodes, next, err := s.Fleet.ListNodes(ctx, cluster, page)
 		for _, n := range nodes {
 			for _, store := range n.Stores {
@@ -171,7 +171,7 @@ func (s *api) describeStores(ctx context.Context, cluster string, p *plan.Plan, 
 
 func (s *api) describeOnboard(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	p.Add("existing certificates and anchors stay")
-	return s.describeStores(ctx, c.Name, p, func(n fleet.Node, store fleet.Store) {
+	return s.describeStores(ctx, c.Name, p, func(n registry.Node, store registry.Store) {
 		if store.State == "foreign" {
 			p.Add("%s: our anchors are added to %s (agent in mode %s)", resource.Short(n.Name), store.TruststorePath, n.Agent.Mode)
 		}
@@ -222,7 +222,7 @@ func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) e
 		p.Add("%d more certificates of applications expire later; the hand-over file lists them", more)
 	}
 
-	return s.describeStores(ctx, c.Name, p, func(n fleet.Node, store fleet.Store) {
+	return s.describeStores(ctx, c.Name, p, func(n registry.Node, store registry.Store) {
 		if !store.NotAfter.IsZero() && n.State != record.Revoked {
 			p.Add("%s/%s expires %s", resource.Short(n.Name), resource.Last(store.Name), duration.FormatTime(store.NotAfter))
 		}
@@ -232,7 +232,7 @@ func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) e
 // maxPlannedCertificates limits the certificates of applications in the plan of a release.
 const maxPlannedCertificates = 20
 
-func describeExpiry(e fleet.ClusterExpiry) string {
+func describeExpiry(e registry.ClusterExpiry) string {
 	switch id := resource.Last(e.Name); e.Kind {
 	case "bundle":
 		return "the bundle " + id

@@ -8,9 +8,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
@@ -90,7 +90,7 @@ func (s *api) describeRemove(ctx context.Context, c *rest.Call, p *plan.Plan) er
 }
 
 // describeEnd adds what follows by itself when the access of a node ends.
-func (s *api) describeEnd(ctx context.Context, n fleet.Node, cause removal.Cause, p *plan.Plan) error {
+func (s *api) describeEnd(ctx context.Context, n registry.Node, cause removal.Cause, p *plan.Plan) error {
 	if !s.Env.Store.InForce(state.Release13) {
 		p.Add("Cassandra accepts its certificates and the agents' password until you run `csm system finalize-upgrade --reason ...`")
 		return nil

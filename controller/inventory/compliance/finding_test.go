@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -51,7 +51,7 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T, nodes ...string) *fixture {
-	f := &fixture{statetest.New(t, fleet.Module(), restriction.Module(), Module()), t}
+	f := &fixture{statetest.New(t, registry.Module(), restriction.Module(), Module()), t}
 	f.Must(t, &clusterv1.CreateCluster{Name: prod, Uid: "prod", Authority: "tenants/default/authorities/main", Anchors: [][]byte{{1}}})
 	f.record(FindingChanges{Put: findingsOf(nodes...)})
 	return f

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/apitls"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
@@ -117,7 +117,7 @@ func stalledStores(ctx context.Context, q state.Querier) ([]string, error) {
 
 	names := []string{}
 	for _, cluster := range clusters {
-		stalled, err := fleet.StalledStores(ctx, q, cluster)
+		stalled, err := registry.StalledStores(ctx, q, cluster)
 		if err != nil {
 			return nil, err
 		}

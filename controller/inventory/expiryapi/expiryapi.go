@@ -11,7 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/appcerts"
 	"github.com/cassandra-security-manager/csm/controller/inventory/expiry"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
@@ -41,12 +41,12 @@ type Expiries struct {
 
 type api struct {
 	*rest.API
-	fleet   *fleet.Fleet
+	fleet   *registry.Fleet
 	catalog *expiry.Catalog
 }
 
 // Feature returns the routes, conditions and metrics of expiries.
-func Feature(f *fleet.Fleet, c *expiry.Catalog) feature.Feature {
+func Feature(f *registry.Fleet, c *expiry.Catalog) feature.Feature {
 	routes := func(a *rest.API) {
 		s := &api{API: a, fleet: f, catalog: c}
 		s.items()

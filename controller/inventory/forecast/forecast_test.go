@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 )
 
@@ -17,7 +17,7 @@ var now = time.Date(2030, 3, 1, 12, 0, 0, 0, time.UTC)
 func TestJudge(t *testing.T) {
 	const node = "tenants/t/clusters/c/nodes/n"
 	away := func(d time.Duration) func(*evidence) {
-		return func(e *evidence) { e.node.Agent = fleet.AgentView{Transition: now.Add(-d)} }
+		return func(e *evidence) { e.node.Agent = registry.AgentView{Transition: now.Add(-d)} }
 	}
 	frozen := func(d time.Duration) func(*evidence) {
 		return func(e *evidence) { e.cluster.freezes = freeze.List{{Scope: "tenants/t", Until: now.Add(d)}} }
@@ -35,7 +35,7 @@ func TestJudge(t *testing.T) {
 	}{
 		"healthy":               {func(*evidence) {}, Passes, ""},
 		"agent restarts":        {away(time.Minute), AtRisk, "agent-away"},
-		"between two pushes":    {func(e *evidence) { e.node.Agent = fleet.AgentView{Pushed: true, Transition: now} }, Passes, ""},
+		"between two pushes":    {func(e *evidence) { e.node.Agent = registry.AgentView{Pushed: true, Transition: now} }, Passes, ""},
 		"agent is gone":         {away(2 * day), AtRisk, "agent-away"},
 		"freeze ends in time":   {frozen(10 * day), Passes, ""},
 		"freeze ends too late":  {frozen(12 * day), Fails, "frozen"},
@@ -52,7 +52,7 @@ func TestJudge(t *testing.T) {
 			Fails, "issuer-expiring"},
 	} {
 		e := evidence{now: now, store: scheduledStore{name: node + "/stores/node", due: now.Add(10 * day), notAfter: now.Add(40 * day)},
-			node: fleet.Node{Name: node, Agent: fleet.AgentView{Connected: true}}, newNotAfter: now.Add(100 * day),
+			node: registry.Node{Name: node, Agent: registry.AgentView{Connected: true}}, newNotAfter: now.Add(100 * day),
 			cluster: &clusterFacts{installs: map[string][]install{}}}
 		c.change(&e)
 		r := judge(e)

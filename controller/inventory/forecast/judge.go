@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/text/duration"
@@ -39,7 +39,7 @@ type FailureCause struct {
 type evidence struct {
 	now     time.Time
 	store   scheduledStore
-	node    fleet.Node
+	node    registry.Node
 	cluster *clusterFacts
 	// The rehearsal gave either refusal or newNotAfter.
 	refusal     *fault.Error
@@ -120,7 +120,7 @@ func checkFreeze(e evidence) []FailureCause {
 }
 
 // awayFor returns for how long a node's agent has been disconnected.
-func awayFor(n fleet.Node, now time.Time) time.Duration {
+func awayFor(n registry.Node, now time.Time) time.Duration {
 	if n.Agent.Connected {
 		return 0
 	}

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -16,7 +16,7 @@ func TestAForecastNamesTheCausesOfItsOwnStoreWithTheCertainOnesFirst(t *testing.
 	type change func(*evidence)
 	obstacle := func(code, store string) change {
 		return func(e *evidence) {
-			e.cluster.obstacles[node] = append(e.cluster.obstacles[node], fleet.Obstacle{Code: code, Store: store, Remedy: "look"})
+			e.cluster.obstacles[node] = append(e.cluster.obstacles[node], registry.Obstacle{Code: code, Store: store, Remedy: "look"})
 		}
 	}
 	frozen := func(scope string, until time.Time) change {
@@ -24,7 +24,7 @@ func TestAForecastNamesTheCausesOfItsOwnStoreWithTheCertainOnesFirst(t *testing.
 	}
 	diskFull := func(store string) change {
 		return func(e *evidence) {
-			e.node.Instance.Findings = []fleet.Finding{{Code: "store-disk-full", Store: store, Remedy: "free it"}}
+			e.node.Instance.Findings = []registry.Finding{{Code: "store-disk-full", Store: store, Remedy: "free it"}}
 		}
 	}
 	unreachable := func(way string, running bool) change {
@@ -34,7 +34,7 @@ func TestAForecastNamesTheCausesOfItsOwnStoreWithTheCertainOnesFirst(t *testing.
 		}
 	}
 	refused := func(e *evidence) { e.refusal = fault.New(fault.Refused, "policy", "the name is not allowed") }
-	away := func(e *evidence) { e.node.Agent = fleet.AgentView{Transition: now.Add(-day)} }
+	away := func(e *evidence) { e.node.Agent = registry.AgentView{Transition: now.Add(-day)} }
 	overdue := func(e *evidence) { e.store.due = now.Add(-2 * day) }
 	expiresWhenDue := func(e *evidence) { e.store.notAfter = e.store.due }
 	for name, c := range map[string]struct {
@@ -60,8 +60,8 @@ func TestAForecastNamesTheCausesOfItsOwnStoreWithTheCertainOnesFirst(t *testing.
 		"several causes":                    {[]change{away, refused, obstacle("held", "")}, "fails policy held agent-away"},
 	} {
 		e := evidence{now: now, store: scheduledStore{name: node + "/stores/node", due: now.Add(10 * day), notAfter: now.Add(40 * day)},
-			node: fleet.Node{Name: node, Agent: fleet.AgentView{Connected: true}}, newNotAfter: now.Add(100 * day),
-			cluster: &clusterFacts{obstacles: map[string][]fleet.Obstacle{}}}
+			node: registry.Node{Name: node, Agent: registry.AgentView{Connected: true}}, newNotAfter: now.Add(100 * day),
+			cluster: &clusterFacts{obstacles: map[string][]registry.Obstacle{}}}
 		for _, change := range c.changes {
 			change(&e)
 		}

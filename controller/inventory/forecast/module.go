@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
@@ -21,7 +21,7 @@ import (
 // Forecaster computes forecasts from the state of one controller.
 type Forecaster struct {
 	feature.Env
-	Fleet       *fleet.Fleet
+	Fleet       *registry.Fleet
 	Authorities *authority.Authorities
 	Issuance    *issuance.Issuance
 	Members     interface {

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/rehearsal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -137,8 +137,8 @@ func (f *Forecaster) disksFull(ctx context.Context) (last time.Time, err error) 
 
 // clusterFacts are read once for all renewals of a cluster.
 type clusterFacts struct {
-	nodes     map[string]fleet.Node
-	obstacles map[string][]fleet.Obstacle
+	nodes     map[string]registry.Node
+	obstacles map[string][]registry.Obstacle
 	freezes   freeze.List
 	// installs holds the last historyLength installs of each node, newest first.
 	installs   map[string][]install
@@ -153,16 +153,16 @@ type install struct {
 }
 
 func (f *Forecaster) readCluster(ctx context.Context, cluster string, now time.Time) (*clusterFacts, error) {
-	c := &clusterFacts{nodes: map[string]fleet.Node{}, installs: map[string][]install{}}
+	c := &clusterFacts{nodes: map[string]registry.Node{}, installs: map[string][]install{}}
 	hasObstacle := false
-	for page := (fleet.Page{Size: 500}); ; {
+	for page := (registry.Page{Size: 500}); ; {
 		nodes, next, err := f.Fleet.ListNodes(ctx, cluster, page)
 		if err != nil {
 			return nil, err
 		}
 		for _, n := range nodes {
 			c.nodes[n.Name], hasObstacle = n, hasObstacle || n.Obstacle != nil
-			unproved := slices.ContainsFunc(n.Stores, func(s fleet.Store) bool { return s.Unproved })
+			unproved := slices.ContainsFunc(n.Stores, func(s registry.Store) bool { return s.Unproved })
 			if unproved && n.State != record.Revoked && awayFor(n, now) >= grace {
 				c.stalled = n.Name
 			}
@@ -173,7 +173,7 @@ func (f *Forecaster) readCluster(ctx context.Context, cluster string, now time.T
 	}
 	return c, f.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		if hasObstacle {
-			if c.obstacles, err = fleet.Obstacles(ctx, q, now, cluster); err != nil {
+			if c.obstacles, err = registry.Obstacles(ctx, q, now, cluster); err != nil {
 				return err
 			}
 		}

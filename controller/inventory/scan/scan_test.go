@@ -23,7 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -59,7 +59,7 @@ func newFixture(t *testing.T) *fixture {
 			return &clusterv1.Empty{}, f.apply(a)
 		})
 	}}
-	f.log = statetest.New(t, scan.Module(), jobs.Module(), ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(),
+	f.log = statetest.New(t, scan.Module(), jobs.Module(), ledger.Module(authority.Issuers{}), authority.Module(), registry.Module(),
 		access.Module(), alert.Module(), holder.Module(), state.Module{Name: "tenant", Migrations: tenant.Module().Migrations}, rows)
 	runner := jobs.New(jobs.Options{Controller: "csm1", Store: f.log.Store, Log: f.log, Clock: f.log.Clock,
 		Logger: slog.New(slog.DiscardHandler)})

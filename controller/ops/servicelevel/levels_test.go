@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -23,7 +23,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t}
-	f.log = statetest.New(t, fleet.Module(), Module(), f.rows.Module())
+	f.log = statetest.New(t, registry.Module(), Module(), f.rows.Module())
 	f.Levels = Levels{Store: f.log.Store, Log: f.log, Clock: f.log.Clock}
 	f.rows.Insert(t, f.log, "clusters", statetest.Row{"name": prod})
 	f.measureAfter(0)

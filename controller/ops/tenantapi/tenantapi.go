@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -19,7 +19,7 @@ import (
 type Deps struct {
 	Config      tenant.Config
 	UsedBy      uses.Finder
-	Fleet       *fleet.Fleet
+	Fleet       *registry.Fleet
 	Authorities *authority.Authorities
 	Ledger      ledger.Ledger
 	Keyring     *keyring.Keyring

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/appcerts"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
@@ -29,7 +29,7 @@ const selectAccepted = `SELECT name FROM issuers WHERE kind = 'issuing'
 
 // Expiries returns what a cluster and its clients depend on, beside the certificates of its nodes, in order of expiry from a time on.
 // Only the first atLeast entries are sure to have no gap.
-func (f *Finder) Expiries(ctx context.Context, cluster string, from time.Time, atLeast int) ([]fleet.ClusterExpiry, error) {
+func (f *Finder) Expiries(ctx context.Context, cluster string, from time.Time, atLeast int) ([]registry.ClusterExpiry, error) {
 	cas, err := state.Read(ctx, f.Env.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
 		return clusterCAs(ctx, q, cluster, f.Env.Clock.Now())
 	})
@@ -38,7 +38,7 @@ func (f *Finder) Expiries(ctx context.Context, cluster string, from time.Time, a
 	}
 	names, _ := json.Marshal(cas) // strings always encode
 
-	own, err := state.Select(ctx, f.Env.Store, func(r state.Scanner) (e fleet.ClusterExpiry, err error) {
+	own, err := state.Select(ctx, f.Env.Store, func(r state.Scanner) (e registry.ClusterExpiry, err error) {
 		var der []byte
 		if err = r.Scan(&e.Kind, &e.Name, state.Millis(&e.NotAfter), &der); len(der) > 0 {
 			e.PEM = string(certificate.EncodeDER(der))
@@ -58,7 +58,7 @@ func (f *Finder) Expiries(ctx context.Context, cluster string, from time.Time, a
 		return nil, fmt.Errorf("read the certificates that %s accepts: %w", cluster, err)
 	}
 
-	all := slices.DeleteFunc(slices.Concat(own, gateways), func(e fleet.ClusterExpiry) bool { return e.NotAfter.Before(from) })
+	all := slices.DeleteFunc(slices.Concat(own, gateways), func(e registry.ClusterExpiry) bool { return e.NotAfter.Before(from) })
 	applications = slices.DeleteFunc(applications, func(c appcerts.Certificate) bool { return c.NotAfter().Before(from) })
 	slices.SortFunc(applications, func(a, b appcerts.Certificate) int { return appcerts.ByExpiry(&a, &b) })
 	for k := range applications {
@@ -66,17 +66,17 @@ func (f *Finder) Expiries(ctx context.Context, cluster string, from time.Time, a
 		if k >= atLeast && c.IsValidAt(applications[k-1].NotAfter()) { // names order those of one time, so all of them are needed
 			break
 		}
-		all = append(all, fleet.ClusterExpiry{Kind: "certificate", Name: c.Name(), Subject: c.Subject, NotAfter: c.NotAfter()})
+		all = append(all, registry.ClusterExpiry{Kind: "certificate", Name: c.Name(), Subject: c.Subject, NotAfter: c.NotAfter()})
 	}
 
-	slices.SortFunc(all, func(a, b fleet.ClusterExpiry) int {
+	slices.SortFunc(all, func(a, b registry.ClusterExpiry) int {
 		return cmp.Or(a.NotAfter.Compare(b.NotAfter), cmp.Compare(a.Name, b.Name))
 	})
 	return all, nil
 }
 
 // gatewayExpiries takes the last certificate for the host of each gateway.
-func (f *Finder) gatewayExpiries(ctx context.Context, cluster string) ([]fleet.ClusterExpiry, error) {
+func (f *Finder) gatewayExpiries(ctx context.Context, cluster string) ([]registry.ClusterExpiry, error) {
 	gateways, err := state.Read(ctx, f.Env.Store, appcerts.ReadGateways)
 	if err != nil || len(gateways) == 0 {
 		return nil, err
@@ -87,11 +87,11 @@ func (f *Finder) gatewayExpiries(ctx context.Context, cluster string) ([]fleet.C
 		return nil, err
 	}
 
-	last := map[string]fleet.ClusterExpiry{}
+	last := map[string]registry.ClusterExpiry{}
 	for _, c := range issued {
 		for _, g := range gateways.Named(&c) {
 			if g.Cluster == cluster && c.IsValidAt(last[g.Name].NotAfter) {
-				last[g.Name] = fleet.ClusterExpiry{Kind: "gateway", Name: g.Name, Subject: g.Host, NotAfter: c.NotAfter()}
+				last[g.Name] = registry.ClusterExpiry{Kind: "gateway", Name: g.Name, Subject: g.Host, NotAfter: c.NotAfter()}
 			}
 		}
 	}

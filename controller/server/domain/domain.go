@@ -13,13 +13,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/access/residency/sealing"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -66,7 +66,7 @@ type Domain struct {
 	Handout     *serverkeys.Handout
 	Rules       *rules.Rulebooks
 	Turns       *signqueue.Queue
-	Fleet       *fleet.Fleet
+	Fleet       *registry.Fleet
 	Joining     *joining.Joining
 	Rollouts    *rollout.Rollouts
 	Rotations   *rotation.Rotations
@@ -84,7 +84,7 @@ type Quorum interface {
 	state.Log
 	archive.Peers
 	revocation.Replica
-	fleet.Controllers
+	registry.Controllers
 	RegionOf(controller string) string
 	Health() consensus.Health
 }
@@ -162,7 +162,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 	d.Ledger, d.Archive.Complete = certificates, certificates.CompleteArchived
 	d.Turns = signqueue.New(signqueue.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.Metrics.ObserveTurn})
 	d.Rules = rules.New(store, log, clock, issuance.Bases)
-	d.Fleet = fleet.New(store, log, clock, d.anchors)
+	d.Fleet = registry.New(store, log, clock, d.anchors)
 	d.Fleet.Revocations(lookup.IsRevoked)
 	d.Fleet.FollowRuns(migration.ReadSteps)
 	d.Issuance = issuance.New(d.Authorities, log, clock, rand.Reader,
@@ -192,7 +192,7 @@ func (d *Domain) anchors(ctx context.Context, name string) ([][]byte, error) {
 }
 
 // ruleFacts gives templates and policies access to earlier certificates, nodes and clusters.
-func ruleFacts(store *state.Store, l *ledger.Replicated, f *fleet.Fleet) issuance.Facts {
+func ruleFacts(store *state.Store, l *ledger.Replicated, f *registry.Fleet) issuance.Facts {
 	return issuance.Facts{
 		Ledger: l,
 		Node: func(ctx context.Context, name string) (policy.Node, error) {

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -130,7 +130,7 @@ func (a *Agent) Foreign(leaf []byte, anchors ...[]byte) {
 }
 
 func (a *Agent) report() *clusterv1.AgentReported {
-	r, err := fleet.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: a.Agent, Instance: a.Instance,
+	r, err := registry.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: a.Agent, Instance: a.Instance,
 		Stores: []*agentv1.StoreFacts{a.Store}}.Encode()
 	a.w.must(err)
 	return r

@@ -23,8 +23,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/login/logintest"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -337,7 +337,7 @@ func (w *World) CSR(dns ...string) string {
 func (w *World) Cluster(id string) string {
 	w.t.Helper()
 	c, err := w.Fleet.CreateCluster(context.Background(),
-		fleet.ClusterSpec{Name: "tenants/default/clusters/" + id, Authority: "tenants/default/authorities/internal"}, "test")
+		registry.ClusterSpec{Name: "tenants/default/clusters/" + id, Authority: "tenants/default/authorities/internal"}, "test")
 	w.must(err)
 	return c.Name
 }

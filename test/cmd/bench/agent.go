@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
@@ -152,7 +152,7 @@ func (s *site) up(ctx context.Context) error {
 // wait until the one store of a node is in a state with a generation.
 func (s *site) wait(ctx context.Context, a *controllers.Agent, within time.Duration, state string, generation uint64) error {
 	err := controllers.Eventually(ctx, within, func() error {
-		var n fleet.Node
+		var n registry.Node
 		if err := s.API.Do(ctx, http.MethodGet, clusterPath+"/nodes/"+a.Node.Name, nil, &n); err != nil {
 			return err
 		}

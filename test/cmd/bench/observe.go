@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
@@ -53,7 +53,7 @@ func (b *bench) observe(ctx context.Context) error {
 	}
 	defer a.Kill()
 	err = controllers.Eventually(ctx, time.Minute, func() error {
-		var nodes struct{ Items []fleet.Node }
+		var nodes struct{ Items []registry.Node }
 		if err := p.API.Do(ctx, http.MethodGet, clusterPath+"/nodes", nil, &nodes); err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
@@ -99,15 +99,15 @@ func (d *demo) proved(ctx context.Context, a *controllers.Agent, r *renewal) err
 	return nil
 }
 
-func (d *demo) lastMove(ctx context.Context, node string) (fleet.Move, error) {
+func (d *demo) lastMove(ctx context.Context, node string) (registry.Move, error) {
 	var list struct {
-		Items []fleet.Move `json:"items"`
+		Items []registry.Move `json:"items"`
 	}
 	if err := d.get(ctx, "/v1/"+nodeName(node)+"/moves?pageSize=1", &list); err != nil {
-		return fleet.Move{}, err
+		return registry.Move{}, err
 	}
 	if len(list.Items) == 0 {
-		return fleet.Move{}, errors.New("no move is recorded for " + node)
+		return registry.Move{}, errors.New("no move is recorded for " + node)
 	}
 	return list.Items[0], nil
 }

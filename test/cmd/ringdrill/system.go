@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/systemapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/authorityapi"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -53,20 +53,20 @@ func (d *demo) get(ctx context.Context, path string, out any) error {
 }
 
 // node reads a node of the demonstration's cluster.
-func (d *demo) node(ctx context.Context, name string) (fleet.Node, error) {
-	var n fleet.Node
+func (d *demo) node(ctx context.Context, name string) (registry.Node, error) {
+	var n registry.Node
 	err := d.get(ctx, "/v1/"+nodeName(name), &n)
 	return n, err
 }
 
 // store reads the one store of a node.
-func (d *demo) store(ctx context.Context, name string) (fleet.Node, fleet.Store, error) {
+func (d *demo) store(ctx context.Context, name string) (registry.Node, registry.Store, error) {
 	n, err := d.node(ctx, name)
 	if err != nil {
-		return n, fleet.Store{}, err
+		return n, registry.Store{}, err
 	}
 	if len(n.Stores) != 1 {
-		return n, fleet.Store{}, fmt.Errorf("%s has %d stores, not one", name, len(n.Stores))
+		return n, registry.Store{}, fmt.Errorf("%s has %d stores, not one", name, len(n.Stores))
 	}
 	return n, n.Stores[0], nil
 }

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
@@ -117,7 +117,7 @@ func (e *deployment) populate(r fleetsim.Ring, pace fleetsim.Pace, mode string) 
 func (e *deployment) proved(cluster string) (n int, err error) {
 	for token := ""; ; {
 		var page struct {
-			Items         []fleet.Node
+			Items         []registry.Node
 			NextPageToken string
 		}
 		if err := e.p.API.Do(e.t.Context(), http.MethodGet,

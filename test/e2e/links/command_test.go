@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/links"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
@@ -61,10 +61,10 @@ func (e *deployment) csm(args ...string) string {
 	return out.String()
 }
 
-func (e *deployment) until(name, what string, want func(fleet.Node) bool) (v fleet.Node) {
+func (e *deployment) until(name, what string, want func(registry.Node) bool) (v registry.Node) {
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
-		v = fleet.Node{}
+		v = registry.Node{}
 		err := e.p.API.Do(e.t.Context(), http.MethodGet, "/v1/tenants/default/clusters/prod/nodes/"+name, nil, &v)
 		if err == nil && !want(v) {
 			b, _ := json.Marshal(v)
@@ -75,11 +75,11 @@ func (e *deployment) until(name, what string, want func(fleet.Node) bool) (v fle
 	return v
 }
 
-func installed(v fleet.Node) bool {
+func installed(v registry.Node) bool {
 	return len(v.Stores) == 1 && v.Stores[0].Installed > 0 && v.Stores[0].Leaf != ""
 }
 
-func proved(v fleet.Node) bool {
+func proved(v registry.Node) bool {
 	return installed(v) && v.Stores[0].State == "proven" && v.Stores[0].Proven == v.Stores[0].Leaf
 }
 
@@ -157,7 +157,7 @@ func TestTheCommandEndsOldLinksOfARealRing(t *testing.T) {
 	e.csm("node", "renew", "prod/n1", "--wait", "--timeout", "2m", "--reason", "to leave links behind")
 	before, err := table.Links(port)
 	e.must(err)
-	v := e.until("n1", "to tell of old links", func(v fleet.Node) bool { return v.Links != nil && v.Links.Old > 0 })
+	v := e.until("n1", "to tell of old links", func(v registry.Node) bool { return v.Links != nil && v.Links.Old > 0 })
 	t.Logf("%d connections live on the old leaf, with %v", v.Links.Old, v.Links.Peers)
 	if out := e.csm("node", "cycle-links", "prod/n1", "--dry-run"); !strings.Contains(out, "still use certificates from before") ||
 		!strings.Contains(out, "nothing was done") {

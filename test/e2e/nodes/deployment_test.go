@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
@@ -104,7 +104,7 @@ func begin(t *testing.T) *deployment {
 			"127.0.0.1", "--dns", n.Name+".lives.example"))
 	}
 	for _, n := range e.r.Nodes {
-		e.until(n.Name, "installed before the first start", func(v fleet.Node) bool { return installed(v) })
+		e.until(n.Name, "installed before the first start", func(v registry.Node) bool { return installed(v) })
 		n.JVM = append(n.JVM, ring.ShortDelay)
 	}
 	e.must(e.r.Start(t.Context()))
@@ -114,11 +114,11 @@ func begin(t *testing.T) *deployment {
 	return e
 }
 
-func installed(v fleet.Node) bool {
+func installed(v registry.Node) bool {
 	return len(v.Stores) == 1 && v.Stores[0].Installed > 0 && v.Stores[0].Leaf != ""
 }
 
-func proved(v fleet.Node) bool {
+func proved(v registry.Node) bool {
 	return installed(v) && v.Stores[0].State == "proven" && v.Stores[0].Proven == v.Stores[0].Leaf && v.Instance.HostID != ""
 }
 
@@ -183,12 +183,12 @@ func (e *deployment) secret(out string) string {
 	return s
 }
 
-func (e *deployment) node(name string) (v fleet.Node, err error) {
+func (e *deployment) node(name string) (v registry.Node, err error) {
 	return v, e.p.API.Do(e.t.Context(), http.MethodGet, prod+"/nodes/"+name, nil, &v)
 }
 
 // until returns the node when it is as wanted.
-func (e *deployment) until(name, what string, want func(fleet.Node) bool) (v fleet.Node) {
+func (e *deployment) until(name, what string, want func(registry.Node) bool) (v registry.Node) {
 	e.t.Helper()
 	began := time.Now()
 	e.must(controllers.Eventually(e.t.Context(), patience, func() (err error) {
@@ -219,15 +219,15 @@ func (e *deployment) relist(names ...string) {
 	e.t.Helper()
 	for _, n := range names {
 		e.must(e.agents[n].Restart(e.t.Context()))
-		e.until(n, "back", func(v fleet.Node) bool { return v.Agent.Connected })
+		e.until(n, "back", func(v registry.Node) bool { return v.Agent.Connected })
 	}
 }
 
-func (e *deployment) proposal(v fleet.Node) (fleet.Condition, bool) {
+func (e *deployment) proposal(v registry.Node) (registry.Condition, bool) {
 	for _, c := range v.Conditions {
 		if c.Type == "removal-proposed" {
 			return c, true
 		}
 	}
-	return fleet.Condition{}, false
+	return registry.Condition{}, false
 }

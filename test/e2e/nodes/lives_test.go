@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
@@ -49,7 +49,7 @@ func (e *deployment) replaced() {
 	e.must(err)
 	out := e.planned("node", "replace", "prod/n3", "--ip", n.Address.String(), "--ip", "127.0.0.1", "--dns",
 		"n3.lives.example", "--reason", "disk died")
-	if v := e.until("n3", "its old identity to end", func(v fleet.Node) bool {
+	if v := e.until("n3", "its old identity to end", func(v registry.Node) bool {
 		return v.State == record.Revoked
 	}); strings.Contains(strings.Join(v.Names.IPs, " "), old.Address.String()) {
 		e.t.Errorf("the names are still those of the old host: %+v", v.Names)
@@ -57,7 +57,7 @@ func (e *deployment) replaced() {
 	e.enrol(n, e.secret(out))
 	e.agents["n3"] = e.agents[n.Name]
 	delete(e.agents, n.Name)
-	e.until("n3", "installed on the new host", func(v fleet.Node) bool {
+	e.until("n3", "installed on the new host", func(v registry.Node) bool {
 		return v.Incarnation == 2 && v.State == record.Active && installed(v)
 	})
 	n.JVM = append(n.JVM, ring.ShortDelay, "-Dcassandra.replace_address_first_boot="+old.Address.String())
@@ -104,7 +104,7 @@ func (e *deployment) rebuilt() {
 	e.must(e.r.Rebuild(n))
 	e.must(os.RemoveAll(e.agents["n2"].Dir))
 	e.enrol(n, e.token("node", "rejoin", "prod/n2"))
-	e.until("n2", "installed again", func(v fleet.Node) bool {
+	e.until("n2", "installed again", func(v registry.Node) bool {
 		return v.Incarnation == before.Incarnation+1 && v.State == record.Active && installed(v)
 	})
 
@@ -145,7 +145,7 @@ func (e *deployment) forgot() {
 	a.Process.Kill()
 	e.must(os.RemoveAll(a.State))
 	e.enrol(e.r.Nodes[0], e.token("node", "rejoin", "prod/n1"))
-	after := e.until("n1", "renewed and proved", func(v fleet.Node) bool {
+	after := e.until("n1", "renewed and proved", func(v registry.Node) bool {
 		return v.Incarnation == before.Incarnation+1 && proved(v) && v.Stores[0].Leaf != before.Stores[0].Leaf
 	})
 	if after.Instance.HostID != before.Instance.HostID {
@@ -179,7 +179,7 @@ func (e *deployment) decommissioned() {
 		e.t.Errorf("by the word of one: %s", c.Message)
 	}
 	e.relist("n2", "n3")
-	v := e.until("n5", "proposed for removal", func(v fleet.Node) bool { _, is := e.proposal(v); return is })
+	v := e.until("n5", "proposed for removal", func(v registry.Node) bool { _, is := e.proposal(v); return is })
 	if c, _ := e.proposal(v); v.State != record.Active || !strings.Contains(c.Remedy, "csm node remove prod/n5") {
 		e.t.Errorf("state %s, %+v", v.State, c)
 	}
@@ -192,7 +192,7 @@ func (e *deployment) decommissioned() {
 		e.t.Errorf("removed without a plan: %s", out)
 	}
 	e.planned("node", "remove", "prod/n5", "--reason", "decommissioned")
-	v = e.until("n5", "removed", func(v fleet.Node) bool { return v.State == record.Revoked })
+	v = e.until("n5", "removed", func(v registry.Node) bool { return v.State == record.Revoked })
 	if c, is := e.proposal(v); is {
 		e.t.Errorf("still proposed: %s", c.Message)
 	}
@@ -200,5 +200,5 @@ func (e *deployment) decommissioned() {
 	before, err := e.node("n1")
 	e.must(err)
 	e.csm("node", "renew", "prod/n1", "--yes", "--reason", "after the removal")
-	e.until("n1", "renewed", func(v fleet.Node) bool { return proved(v) && v.Stores[0].Leaf != before.Stores[0].Leaf })
+	e.until("n1", "renewed", func(v registry.Node) bool { return proved(v) && v.Stores[0].Leaf != before.Stores[0].Leaf })
 }

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/sshd"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
@@ -82,9 +82,9 @@ func cutInInstall(s *site) {
 
 // reconnects checks that n1 gets a new agent without an operator.
 func (s *site) reconnects(interrupt func()) {
-	before := s.untilNode("n1", "connected", func(n fleet.Node) bool { return n.Agent.Connected })
+	before := s.untilNode("n1", "connected", func(n registry.Node) bool { return n.Agent.Connected })
 	interrupt()
-	s.untilNode("n1", "connected again", func(n fleet.Node) bool {
+	s.untilNode("n1", "connected again", func(n registry.Node) bool {
 		return n.Agent.Connected && n.Agent.Transition.After(before.Agent.Transition)
 	})
 }
@@ -100,7 +100,7 @@ func silentNetwork(s *site) {
 			return nil
 		})
 	})
-	s.untilNode("n2", "connected", func(n fleet.Node) bool { return n.Agent.Connected })
+	s.untilNode("n2", "connected", func(n registry.Node) bool { return n.Agent.Connected })
 }
 
 func killedLeader(s *site) {
@@ -113,7 +113,7 @@ func killedLeader(s *site) {
 func waitingRollout(s *site) {
 	s.csm("rollout", "start", "--plan", s.planned("rollout", "plan"), "--reason", "test")
 	for _, node := range []string{"n1", "n2"} {
-		s.untilNode(node, "connected", func(n fleet.Node) bool { return n.Agent.Connected })
+		s.untilNode(node, "connected", func(n registry.Node) bool { return n.Agent.Connected })
 	}
 	s.csm("rollout", "abort", "--plan", s.planned("rollout", "abort", "--reason", "test", "--dry-run"), "--reason", "test")
 	s.untilGone()
@@ -124,5 +124,5 @@ func lostState(s *site) {
 	s.wantText(s.exits(8, "node", "push", "run", "n2", "--wait"), "identity-lost", "--rejoin")
 	s.add(1, "--rejoin")
 	s.csm("node", "push", "run", "--wait")
-	s.untilNode("n2", "in its second incarnation", func(n fleet.Node) bool { return n.Incarnation == 2 })
+	s.untilNode("n2", "in its second incarnation", func(n registry.Node) bool { return n.Incarnation == 2 })
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/sshd"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
@@ -88,7 +88,7 @@ func renewal(s *site) {
 	if s.provenLeaf("n2") == before {
 		s.Error("n2 still has its previous certificate")
 	}
-	if m := s.lastMove("n2"); !slices.ContainsFunc(m.Proofs, func(p fleet.Proof) bool {
+	if m := s.lastMove("n2"); !slices.ContainsFunc(m.Proofs, func(p registry.Proof) bool {
 		return p.Prober == prod[len("/v1/"):]+"/nodes/n1" && p.Verdict == "accepted" && p.Served == m.After
 	}) {
 		s.Errorf("the pushed neighbour did not prove the renewal: %+v", m)
@@ -103,7 +103,7 @@ func rollback(s *site) {
 	s.hookReload()
 	s.nextReload("truncate -s 100 " + keystore)
 	s.csm("node", "renew", "n1")
-	s.untilNode("n1", "rolled back", func(n fleet.Node) bool { return n.Stores[0].State == "rolled-back" })
+	s.untilNode("n1", "rolled back", func(n registry.Node) bool { return n.Stores[0].State == "rolled-back" })
 	if s.read(keystore) != before {
 		s.Error("the rollback did not restore the keystore")
 	}

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/push/pushapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
@@ -230,10 +230,10 @@ func (s *site) until(ask func() error) {
 	s.must(controllers.Eventually(s.Context(), patience, ask))
 }
 
-func (s *site) untilNode(name, what string, want func(fleet.Node) bool) (n fleet.Node) {
+func (s *site) untilNode(name, what string, want func(registry.Node) bool) (n registry.Node) {
 	s.Helper()
 	s.until(func() error {
-		n = fleet.Node{}
+		n = registry.Node{}
 		if err := s.plane.API.Do(s.Context(), http.MethodGet, prod+"/nodes/"+name, nil, &n); err != nil || want(n) {
 			return err
 		}
@@ -245,15 +245,15 @@ func (s *site) untilNode(name, what string, want func(fleet.Node) bool) (n fleet
 // provenLeaf waits until a node has the newest certificate, with a proof, and returns its SHA-256.
 func (s *site) provenLeaf(name string) string {
 	s.Helper()
-	return s.untilNode(name, "proven", func(n fleet.Node) bool {
+	return s.untilNode(name, "proven", func(n registry.Node) bool {
 		return len(n.Stores) == 1 && n.Stores[0].State == "proven" && n.Stores[0].Proven == n.Stores[0].Leaf &&
 			n.Stores[0].Installed == n.Stores[0].Generation
 	}).Stores[0].Leaf
 }
 
-func (s *site) lastMove(node string) fleet.Move {
+func (s *site) lastMove(node string) registry.Move {
 	s.Helper()
-	var page struct{ Items []fleet.Move }
+	var page struct{ Items []registry.Move }
 	s.must(s.plane.API.Do(s.Context(), http.MethodGet, prod+"/nodes/"+node+"/moves", nil, &page))
 	return page.Items[0]
 }

@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
@@ -127,10 +127,10 @@ func (h *harness) join(n *ring.Node) {
 }
 
 // until returns the node as the controller knows it, once it is as wanted.
-func (h *harness) until(n *ring.Node, what string, want func(fleet.Node) bool) (v fleet.Node) {
+func (h *harness) until(n *ring.Node, what string, want func(registry.Node) bool) (v registry.Node) {
 	h.t.Helper()
 	h.eventually(func() error {
-		v = fleet.Node{}
+		v = registry.Node{}
 		err := h.plane.API.Do(h.t.Context(), http.MethodGet, "/v1/tenants/default/clusters/prod/nodes/"+n.Name, nil, &v)
 		if err == nil && !want(v) {
 			b, _ := json.Marshal(v)
@@ -142,24 +142,24 @@ func (h *harness) until(n *ring.Node, what string, want func(fleet.Node) bool) (
 	return v
 }
 
-func proven(v fleet.Node) bool {
+func proven(v registry.Node) bool {
 	return len(v.Stores) == 1 && v.Stores[0].State == "proven" && v.Stores[0].Proven == v.Stores[0].Leaf
 }
 
 // finds waits for a finding and returns it.
-func (h *harness) finds(n *ring.Node, code string) fleet.Finding {
+func (h *harness) finds(n *ring.Node, code string) registry.Finding {
 	h.t.Helper()
-	v := h.until(n, "the finding "+code, func(v fleet.Node) bool { return findingIndex(v, code) >= 0 })
+	v := h.until(n, "the finding "+code, func(v registry.Node) bool { return findingIndex(v, code) >= 0 })
 	return v.Instance.Findings[findingIndex(v, code)]
 }
 
 func (h *harness) findsNo(n *ring.Node, code string) {
 	h.t.Helper()
-	h.until(n, "the end of "+code, func(v fleet.Node) bool { return findingIndex(v, code) < 0 })
+	h.until(n, "the end of "+code, func(v registry.Node) bool { return findingIndex(v, code) < 0 })
 }
 
-func findingIndex(v fleet.Node, code string) int {
-	return slices.IndexFunc(v.Instance.Findings, func(f fleet.Finding) bool { return f.Code == code })
+func findingIndex(v registry.Node, code string) int {
+	return slices.IndexFunc(v.Instance.Findings, func(f registry.Finding) bool { return f.Code == code })
 }
 
 // renew has the node's certificate replaced and proved.
@@ -167,7 +167,7 @@ func (h *harness) renew(n *ring.Node) {
 	h.t.Helper()
 	before := h.until(n, "a proven store", proven).Stores[0].Leaf
 	h.csm("node", "renew", "prod/"+n.Name)
-	h.until(n, "a renewal", func(v fleet.Node) bool { return proven(v) && v.Stores[0].Leaf != before })
+	h.until(n, "a renewal", func(v registry.Node) bool { return proven(v) && v.Stores[0].Leaf != before })
 }
 
 func (h *harness) start(n *ring.Node) {

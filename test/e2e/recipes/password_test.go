@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/shared/pki/keystore"
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
@@ -22,7 +22,7 @@ func managedNode(t *testing.T, format string) (*harness, *ring.Node) {
 	h := newHarness(t, format)
 	n := h.ring.Nodes[0]
 	h.join(n)
-	h.until(n, "the first install", func(v fleet.Node) bool { return len(v.Stores) == 1 && v.Stores[0].Leaf != "" })
+	h.until(n, "the first install", func(v registry.Node) bool { return len(v.Stores) == 1 && v.Stores[0].Leaf != "" })
 	h.start(n)
 	h.until(n, "a proven store", proven)
 	return h, n
@@ -55,7 +55,7 @@ func TestTheStorePasswordIsChangedAsDocumented(t *testing.T) {
 	h.agent(n, "ensure")
 	h.start(n)
 
-	h.until(n, "the same certificate", func(v fleet.Node) bool { return proven(v) && v.Stores[0].Leaf == leaf })
+	h.until(n, "the same certificate", func(v registry.Node) bool { return proven(v) && v.Stores[0].Leaf == leaf })
 	h.renew(n)
 	if errors := n.Errors(0); len(errors) > 0 {
 		t.Errorf("Cassandra logged %q", errors)
@@ -87,7 +87,7 @@ func TestAnAnchorIsRemovedAsDocumented(t *testing.T) {
 	h.run("keytool", append(entry, "-delete")...)
 	h.agent(n, "release")
 
-	h.until(n, "a renewal", func(v fleet.Node) bool { return proven(v) && v.Stores[0].Leaf != leaf })
+	h.until(n, "a renewal", func(v registry.Node) bool { return proven(v) && v.Stores[0].Leaf != leaf })
 	if slices.ContainsFunc(h.anchors(n), foreign.Equal) {
 		t.Error("the anchor is back")
 	}

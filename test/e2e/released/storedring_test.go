@@ -18,8 +18,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/conversion"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -41,7 +41,7 @@ import (
 type storedRing struct {
 	t          *testing.T
 	log        *statetest.Log
-	fleet      *fleet.Fleet
+	fleet      *registry.Fleet
 	migrations migration.Migrations
 	run        migration.Migration
 	logins     migration.RingLogins
@@ -56,7 +56,7 @@ type storedRing struct {
 // storedNode starts from the last report of the release's real agent.
 type storedNode struct {
 	name          string
-	report        fleet.Report
+	report        registry.Report
 	file, running tlschange.Settings
 	look          uint64
 }
@@ -133,7 +133,7 @@ func (r *storedRing) readNodes(ctx context.Context, q state.Querier) (err error)
 }
 
 func scanNode(row state.Scanner) (*storedNode, error) {
-	n := &storedNode{report: fleet.Report{Agent: &agentv1.AgentFacts{}, Instance: &agentv1.InstanceFacts{}}}
+	n := &storedNode{report: registry.Report{Agent: &agentv1.AgentFacts{}, Instance: &agentv1.InstanceFacts{}}}
 	var agent, instance []byte
 	if err := row.Scan(&n.name, &n.report.UID, &n.report.Incarnation, &agent, &instance); err != nil {
 		return nil, err

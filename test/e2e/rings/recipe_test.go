@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
@@ -165,7 +165,7 @@ func (e *deployment) observed() {
 		e.enrolAs("observe", n)
 	}
 	for _, n := range e.r.Nodes {
-		e.until(n.Name, "seen as another CA's", func(v fleet.Node) bool {
+		e.until(n.Name, "seen as another CA's", func(v registry.Node) bool {
 			return len(v.Stores) == 1 && v.Stores[0].State == "foreign" && v.Instance.HostID != ""
 		})
 		if !bytes.Equal(e.keystore(n), before[n.Name]) {
@@ -179,7 +179,7 @@ func (e *deployment) adopted(load *workload.Load) {
 	e.t.Helper()
 	e.planned("cluster", "onboard", "prod", "--reason", "trust first")
 	for _, n := range e.r.Nodes {
-		e.until(n.Name, "trusting both", func(v fleet.Node) bool {
+		e.until(n.Name, "trusting both", func(v registry.Node) bool {
 			return v.Stores[0].State == "foreign" && v.Stores[0].Installed > 0 && v.Stores[0].Proven == v.Stores[0].Leaf
 		})
 	}

@@ -24,7 +24,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuanceapi"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
@@ -134,7 +134,7 @@ func (e *deployment) equip() {
 		e.enrol(n)
 	}
 	for _, n := range e.r.Nodes {
-		e.until(n.Name, "installed before the first start", func(v fleet.Node) bool {
+		e.until(n.Name, "installed before the first start", func(v registry.Node) bool {
 			return len(v.Stores) == 1 && v.Stores[0].Installed > 0
 		})
 	}
@@ -144,7 +144,7 @@ func (e *deployment) equip() {
 	}
 }
 
-func proved(v fleet.Node) bool {
+func proved(v registry.Node) bool {
 	return len(v.Stores) == 1 && v.Stores[0].State == "proven" && v.Stores[0].Proven == v.Stores[0].Leaf && v.Instance.HostID != ""
 }
 
@@ -193,17 +193,17 @@ func (e *deployment) run(args ...string) (out, said string, err error) {
 	return o.String(), s.String(), err
 }
 
-func (e *deployment) node(name string) (v fleet.Node) {
+func (e *deployment) node(name string) (v registry.Node) {
 	e.t.Helper()
 	e.must(e.p.API.Do(e.t.Context(), http.MethodGet, prod+"/nodes/"+name, nil, &v))
 	return v
 }
 
 // until waits until a node is as wanted.
-func (e *deployment) until(name, what string, want func(fleet.Node) bool) {
+func (e *deployment) until(name, what string, want func(registry.Node) bool) {
 	e.t.Helper()
 	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
-		var v fleet.Node
+		var v registry.Node
 		err := e.p.API.Do(e.t.Context(), http.MethodGet, prod+"/nodes/"+name, nil, &v)
 		if err == nil && !want(v) {
 			b, _ := json.Marshal(v)
@@ -304,7 +304,7 @@ func TestARenewalOfTheWholeRingUnderLoadCostsNoQuery(t *testing.T) {
 	hash = planHash.FindStringSubmatch(plan)
 	last := e.r.Nodes[2]
 	last.Kill()
-	e.until(last.Name, "seen down by its agent", func(v fleet.Node) bool { return !v.Instance.Running })
+	e.until(last.Name, "seen down by its agent", func(v registry.Node) bool { return !v.Instance.Running })
 	e.csm("rollout", "start", "--bake", "0s", "--reason", "with a node down", "--plan", hash[1])
 	if out := e.csm("rollout", "explain"); !strings.Contains(out, "prod/n3") || !strings.Contains(out, "waits:") {
 		t.Errorf("explain says %s", out)

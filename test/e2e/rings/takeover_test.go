@@ -21,9 +21,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/install"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/workload"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
@@ -71,13 +71,13 @@ func TestTheLeavesOfAnotherCAAreTakenOverUnderLoad(t *testing.T) {
 		e.enrol(n)
 	}
 	for _, n := range e.r.Nodes {
-		e.until(n.Name, "seen as another CA's", func(v fleet.Node) bool {
+		e.until(n.Name, "seen as another CA's", func(v registry.Node) bool {
 			return len(v.Stores) == 1 && v.Stores[0].State == "foreign" && v.Instance.HostID != ""
 		})
 	}
 	e.planned("cluster", "onboard", "prod", "--reason", "trust first")
 	for _, n := range e.r.Nodes {
-		e.until(n.Name, "trusting both", func(v fleet.Node) bool {
+		e.until(n.Name, "trusting both", func(v registry.Node) bool {
 			return v.Stores[0].State == "foreign" && v.Stores[0].Installed > 0 && v.Stores[0].Proven == v.Stores[0].Leaf
 		})
 	}
@@ -192,7 +192,7 @@ func (e *deployment) thereAndBack(load *workload.Load, anchors []*x509.Certifica
 				e.t.Errorf("%s no longer trusts %s", n.Name, want.Subject)
 			}
 		}
-		e.until(n.Name, "another CA's again", func(v fleet.Node) bool {
+		e.until(n.Name, "another CA's again", func(v registry.Node) bool {
 			return v.Stores[0].State == "foreign" && v.Stores[0].Proven == v.Stores[0].Leaf
 		})
 	}

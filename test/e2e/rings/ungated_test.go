@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/gobuild"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
@@ -53,7 +53,7 @@ func TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff(t *testing.T) 
 	a.Process.Kill()
 	e.must(a.Write(e.p.Fleet("prod"), "observe"))
 	e.must(a.Start())
-	e.until(away.Name, "looking on only", func(v fleet.Node) bool { return v.Agent.Mode == "observe" && v.Instance.HostID != "" })
+	e.until(away.Name, "looking on only", func(v registry.Node) bool { return v.Agent.Mode == "observe" && v.Instance.HostID != "" })
 	e.csm("ca", "create", "next", "--region", "eu-west")
 	load := e.load(e.root("root"), e.root("next"))
 	var plan rotation.RotationPlan
@@ -97,7 +97,7 @@ func TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff(t *testing.T) 
 	e.controllers(e.bin)
 	e.csm("rotation", "rollback", "--reason", "a member is cut off", "--yes")
 	for _, n := range e.r.Nodes[:2] {
-		e.until(n.Name, "serving a leaf of the CA before", func(v fleet.Node) bool {
+		e.until(n.Name, "serving a leaf of the CA before", func(v registry.Node) bool {
 			return proved(v) && e.chainsTo(n, e.root("root")) == nil
 		})
 	}

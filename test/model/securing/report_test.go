@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
@@ -61,7 +61,7 @@ func (w *world) report(h *host) {
 	inst.Migration.IsSeed, inst.Migration.CanRelay = slices.Contains(w.seeds, h.name), true
 	inst.Migration.Guard, inst.Migration.Doors, inst.Migration.Links = a.guard.Facts(), w.doorFacts(h), a.health.links
 
-	r := fleet.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: agentFacts(h), Instance: inst}
+	r := registry.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: agentFacts(h), Instance: inst}
 	for _, s := range a.file.Stores {
 		r.Stores = append(r.Stores, storeFacts(h, s))
 	}

@@ -15,9 +15,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -41,7 +41,7 @@ type Database interface {
 type Service struct {
 	feature.Env
 	Database    Database
-	Fleet       *fleet.Fleet
+	Fleet       *registry.Fleet
 	Authorities *authority.Authorities
 	Issuance    *issuance.Issuance
 	Keyring     *keyring.Keyring

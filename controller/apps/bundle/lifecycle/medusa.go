@@ -14,12 +14,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/removal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -171,7 +171,7 @@ func (s *Service) checkMedusaOrder(ctx context.Context, o Order) (*Draft, error)
 	if err != nil {
 		return nil, err
 	}
-	at := slices.IndexFunc(nodes, func(n fleet.NodeFacts) bool { return n.Name == o.Spec.Owner && n.Instance.GetHasMedusa() })
+	at := slices.IndexFunc(nodes, func(n registry.NodeFacts) bool { return n.Name == o.Spec.Owner && n.Instance.GetHasMedusa() })
 	if at < 0 {
 		return nil, fault.New(fault.Refused, "no-medusa", "%s has not reported Medusa", resource.Last(o.Spec.Owner)).
 			Do("wait for the agent's next report")
@@ -250,7 +250,7 @@ func (s *Service) sweepCluster(ctx context.Context, cluster string, bundles []bu
 		return fmt.Errorf("read the nodes of %s: %w", cluster, err)
 	}
 
-	byName := map[string]fleet.NodeFacts{}
+	byName := map[string]registry.NodeFacts{}
 	for _, n := range nodes {
 		byName[n.Name] = n
 	}
@@ -290,7 +290,7 @@ func (s *Service) revokeEnded(ctx context.Context, b bundle.Bundle, ends []remov
 }
 
 // whyUnused returns "" for a node that cannot tell, such as one whose agent cannot read medusa.ini now.
-func whyUnused(n fleet.NodeFacts, age time.Duration) string {
+func whyUnused(n registry.NodeFacts, age time.Duration) string {
 	if n.State != record.Active && n.State != record.Suspended {
 		return "its node was removed, or its agent was revoked"
 	}

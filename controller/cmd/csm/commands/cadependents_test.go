@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -76,7 +76,7 @@ func TestBackupsExpiryAndTheHandOverKnowEachCA(t *testing.T) {
 	u.prints(0, "cluster release prod --reason moved --dry-run", "the gateway main", "application certificate CN=orders", "the peer CA "+peer)
 	u.confirms("cluster release prod --reason moved --keep-certificates --out ~/prod.json")
 
-	var h struct{ OtherExpiries []fleet.ClusterExpiry }
+	var h struct{ OtherExpiries []registry.ClusterExpiry }
 	u.must(json.Unmarshal(u.read(u.path("prod.json")), &h))
 	var got []string
 	for _, e := range h.OtherExpiries {

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/inventoryapi"
 )
@@ -35,7 +35,7 @@ func TestThePagesOfAClustersExpiriesAddUpToTheList(t *testing.T) {
 		t.Fatalf("got %+v, want all 7 certificates", want)
 	}
 	for size := 1; size <= 5; size++ {
-		var got []fleet.ClusterExpiry
+		var got []registry.ClusterExpiry
 		for token, more := "", true; more; more = token != "" {
 			page := read(fmt.Sprintf("?pageSize=%d&pageToken=%s", size, token))
 			if len(page.Expiries) > size {

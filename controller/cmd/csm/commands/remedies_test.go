@@ -12,7 +12,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
@@ -41,7 +41,7 @@ var remedyCases = map[string]func(*remedyCase){
 		a := r.installed()
 		r.values = []string{"MACHINE", fmt.Sprintf("%x", a.Agent.Machine)}
 		a.Agent.Machine = []byte("a copy")
-		report, err := fleet.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: a.Agent, Instance: a.Instance}.Encode()
+		report, err := registry.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: a.Agent, Instance: a.Instance}.Encode()
 		r.must(err)
 		if r.w.Fleet.Reported(r.t.Context(), report) == nil {
 			r.t.Fatal("the report of a copy was accepted")

@@ -11,7 +11,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety/safetytest"
@@ -124,9 +124,9 @@ func TestAReleaseIsASecurityEventAndHandsOverItsCAs(t *testing.T) {
 	u.confirms("cluster release prod --reason moved --keep-certificates --out " + file)
 	u.prints(0, "audit search --security --action cluster.release -o json", `"severity": "high"`, "moved")
 
-	var h struct{ OtherExpiries []fleet.ClusterExpiry }
+	var h struct{ OtherExpiries []registry.ClusterExpiry }
 	u.must(json.Unmarshal(u.read(file), &h))
-	if !slices.ContainsFunc(h.OtherExpiries, func(e fleet.ClusterExpiry) bool { return e.Kind == "root" && e.NotAfter.After(time.Now()) }) {
+	if !slices.ContainsFunc(h.OtherExpiries, func(e registry.ClusterExpiry) bool { return e.Kind == "root" && e.NotAfter.After(time.Now()) }) {
 		t.Errorf("got the expiries %+v, want the root among them", h.OtherExpiries)
 	}
 }

@@ -17,9 +17,9 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -243,7 +243,7 @@ func TestNoOrderIsStoredWhoseRequestWasNotCheckedAgainstItsTicket(t *testing.T) 
 	w.log.Must(t, &clusterv1.SetClusterSigner{Cluster: cluster, Authority: corp, BreakBundles: true})
 
 	j, leaf := w.enrol()
-	report, err := fleet.Report{UID: j.Uid, Incarnation: j.Incarnation, Agent: &agentv1.AgentFacts{GenerationCounter: 1},
+	report, err := registry.Report{UID: j.Uid, Incarnation: j.Incarnation, Agent: &agentv1.AgentFacts{GenerationCounter: 1},
 		Instance: &agentv1.InstanceFacts{ClusterName: "ring"}, Stores: []*agentv1.StoreFacts{{Store: "client",
 			Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: "127.0.0.1", Port: 9042}}}}}.Encode()
 	w.must(err)

@@ -16,7 +16,7 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/pki/certificate"
@@ -81,7 +81,7 @@ func TestTwoAgentsJoinInstallAndProveEachOther(t *testing.T) {
 	n, err := w.fleet.GetNode(t.Context(), one.node)
 	w.must(err)
 	s.State = agentv1.InstallState_INSTALL_STATE_PROVEN
-	running, err := fleet.Report{UID: n.UID, Incarnation: one.inc, Agent: one.hello.Agent, Instance: one.hello.Instance,
+	running, err := registry.Report{UID: n.UID, Incarnation: one.inc, Agent: one.hello.Agent, Instance: one.hello.Instance,
 		Stores: one.hello.Stores}.Encode()
 	w.must(err)
 	w.must(w.fleet.Reported(t.Context(), running))

@@ -11,10 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -96,7 +96,7 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 	out, err := s.Issuer.Issue(ctx,
 		issuance.Request{RequestID: r.RequestId, Due: due, PreferredValidity: departure.Validity(), Actor: c.id.String(), Tenant: resource.Segment(o.Node, "tenants"),
 			Authority: o.Authority,
-			Region:    o.Region, Template: fleet.TemplateNode, CSR: r.Csr, Names: names, Node: o.Node, Incarnation: o.Incarnation,
+			Region:    o.Region, Template: registry.TemplateNode, CSR: r.Csr, Names: names, Node: o.Node, Incarnation: o.Incarnation,
 			Store: o.Store, Claim: o.Claim, PeersOf: peers.SignerOf(o.Node, o.Store)})
 	if err != nil {
 		return nil, err

@@ -19,13 +19,13 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
@@ -55,7 +55,7 @@ const (
 type world struct {
 	t       testing.TB
 	log     *statetest.Log
-	fleet   *fleet.Fleet
+	fleet   *registry.Fleet
 	joining *joining.Joining
 	cas     *authority.Authorities
 	door    *issuance.Issuance
@@ -69,7 +69,7 @@ func newWorld(t testing.TB) *world {
 	t.Helper()
 	ctx := t.Context()
 	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
-		fleet.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module(), orders.Module()}
+		registry.Module(), joining.Module(), members.Module(), access.Module(), systemca.Module(), orders.Module()}
 	w := &world{t: t, log: statetest.New(t, fleettables.Complete(modules...)...)}
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: t.TempDir() + "/master"})
 	w.must(err)
@@ -92,12 +92,12 @@ func newWorld(t testing.TB) *world {
 	w.cas = cas
 	w.door = issuance.New(cas, w.log, w.log.Clock, rand.Reader, issuance.Options{})
 	w.joining = joining.New(w.log.Store, w.log, w.log.Clock)
-	w.fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(ctx context.Context, name string) ([][]byte, error) {
+	w.fleet = registry.New(w.log.Store, w.log, w.log.Clock, func(ctx context.Context, name string) ([][]byte, error) {
 		anchors, err := cas.Anchors(ctx, name)
 		return certificate.Raw(anchors), err
 	})
 	w.fleet.Revocations(lookup.IsRevoked)
-	_, err = w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: ca.Name, Region: "eu"}, ann)
+	_, err = w.fleet.CreateCluster(ctx, registry.ClusterSpec{Name: cluster, Authority: ca.Name, Region: "eu"}, ann)
 	w.must(err)
 	w.server = agentapi.New(agentapi.Deps{Fleet: w.fleet, Joining: w.joining, Store: w.log.Store, Log: w.log, Issuer: w.door,
 		Controller: "c1", TrustDomain: w.domain, Clock: w.log.Clock})

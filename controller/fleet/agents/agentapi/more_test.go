@@ -10,7 +10,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/bounds"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -73,7 +73,7 @@ func FuzzReport(f *testing.F) {
 		if proto.Unmarshal(b, r) != nil || bounds.Check(r) != nil {
 			return
 		}
-		c, err := fleet.Report{UID: j.Uid, Incarnation: 1, Agent: r.Agent, Instance: r.Instance, Stores: r.Stores}.Encode()
+		c, err := registry.Report{UID: j.Uid, Incarnation: 1, Agent: r.Agent, Instance: r.Instance, Stores: r.Stores}.Encode()
 		if err == nil {
 			err = w.fleet.Reported(t.Context(), c)
 		}

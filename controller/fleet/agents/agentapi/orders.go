@@ -9,10 +9,10 @@ import (
 	"encoding/asn1"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -53,7 +53,7 @@ func (s *Server) PlaceOrder(ctx context.Context, r *agentv1.PlaceOrderRequest) (
 	}
 
 	key := sha256.Sum256(csr.RawSubjectPublicKeyInfo)
-	_, err = fleet.Propose(ctx, s.Log, c.Node, record.AgentActor(c.UID, c.Incarnation), "", &clusterv1.PlaceSignerOrder{Uid: c.UID,
+	_, err = registry.Propose(ctx, s.Log, c.Node, record.AgentActor(c.UID, c.Incarnation), "", &clusterv1.PlaceSignerOrder{Uid: c.UID,
 		Incarnation: c.Incarnation, Store: r.Store, Ticket: ticket, Csr: r.Csr, KeySha256: key[:]})
 	return &agentv1.PlaceOrderResponse{}, err
 }
@@ -102,7 +102,7 @@ func (s *Server) serveOrder(ctx context.Context, o move.OpenClaim, leaf []byte) 
 	if len(leaf) == 0 {
 		return nil
 	}
-	_, err := fleet.Propose(ctx, s.Log, o.Node, record.AgentActor(o.UID, o.Incarnation), "",
+	_, err := registry.Propose(ctx, s.Log, o.Node, record.AgentActor(o.UID, o.Incarnation), "",
 		&clusterv1.ServeSignerOrder{Claim: o.Claim, LeafSha256: leaf})
 	return err
 }

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -25,7 +25,7 @@ func (r *slowReader) View(ctx context.Context, read func(context.Context, state.
 func TestAnAgentThatIsResumedBeforeItsControllerLooksConnectsAnew(t *testing.T) {
 	w := newWorld(t)
 	reader := &slowReader{Viewer: w.log.Store}
-	w.fleet = fleet.New(reader, w.log, w.log.Clock, nil)
+	w.fleet = registry.New(reader, w.log, w.log.Clock, nil)
 	a := w.reopen().join("n1")
 	a.open()
 

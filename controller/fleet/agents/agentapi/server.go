@@ -37,7 +37,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/bounds"
 
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/panics"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -66,7 +66,7 @@ type Issuer interface {
 
 // Deps are the dependencies of a Server.
 type Deps struct {
-	Fleet   *fleet.Fleet
+	Fleet   *registry.Fleet
 	Joining *joining.Joining
 	Store   *state.Store
 	Log     state.Log

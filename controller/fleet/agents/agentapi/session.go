@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -99,12 +99,12 @@ func (s *Server) closeSession(x *session, connected bool) {
 		case <-s.stop:
 			return
 		}
-		s.recordDisconnect(fleet.Link{Node: x.Node, UID: x.UID, Incarnation: x.Incarnation, Stream: x.stream})
+		s.recordDisconnect(registry.Link{Node: x.Node, UID: x.UID, Incarnation: x.Incarnation, Stream: x.stream})
 	})
 }
 
 // recordDisconnect records that a stream has ended, unless the node has another one here.
-func (s *Server) recordDisconnect(l fleet.Link) {
+func (s *Server) recordDisconnect(l registry.Link) {
 	select {
 	case s.disconnects <- struct{}{}:
 		defer func() { <-s.disconnects }()

@@ -17,8 +17,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -96,7 +96,7 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	if err := s.checkClock(hello.GetAgent().GetClock()); err != nil {
 		return err
 	}
-	report, err := fleet.Report{UID: c.UID, Incarnation: c.Incarnation, Agent: hello.Agent, Instance: hello.Instance,
+	report, err := registry.Report{UID: c.UID, Incarnation: c.Incarnation, Agent: hello.Agent, Instance: hello.Instance,
 		Stores: hello.Stores}.Encode()
 	if err != nil {
 		return err
@@ -246,7 +246,7 @@ func (p *pusher) handleMessage(ctx context.Context, r received) error {
 		delete(p.at, "return")
 		poke(p.x.places)
 	}
-	report, err := fleet.Report{UID: p.x.UID, Incarnation: p.x.Incarnation, Agent: m.Agent, Instance: m.Instance, Stores: m.Stores}.Encode()
+	report, err := registry.Report{UID: p.x.UID, Incarnation: p.x.Incarnation, Agent: m.Agent, Instance: m.Instance, Stores: m.Stores}.Encode()
 	if err != nil {
 		return err
 	}

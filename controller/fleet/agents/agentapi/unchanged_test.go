@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -83,7 +83,7 @@ func TestEveryChangeDuringAnAbsenceIsRecorded(t *testing.T) {
 		"a file":    func() { a.hello.Stores[0].KeystoreSha256 = []byte("other") },
 		"a store":   func() { a.hello.Stores = append(a.hello.Stores, &agentv1.StoreFacts{Store: "client"}) },
 		"the controller": func() {
-			report, err := fleet.Report{UID: a.link().UID, Incarnation: a.inc, Agent: a.hello.Agent, Instance: a.hello.Instance,
+			report, err := registry.Report{UID: a.link().UID, Incarnation: a.inc, Agent: a.hello.Agent, Instance: a.hello.Instance,
 				Stores: a.hello.Stores}.Encode()
 			w.must(err)
 			w.must(w.fleet.Connected(t.Context(), report, "c2", "elsewhere"))
@@ -98,7 +98,7 @@ func TestEveryChangeDuringAnAbsenceIsRecorded(t *testing.T) {
 	}
 }
 
-func (a *agent) link() fleet.Link {
+func (a *agent) link() registry.Link {
 	links, err := a.w.fleet.LinksOf(a.w.t.Context(), "c1")
 	if err != nil || len(links) != 1 {
 		a.w.t.Fatal(links, err)

@@ -15,7 +15,7 @@ import (
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -36,12 +36,12 @@ func New(read state.Viewer, log state.Log, clock clockwork.Clock) *Joining {
 }
 
 func (j *Joining) propose(ctx context.Context, name, actor, reason string, c proto.Message) (state.Result, error) {
-	return fleet.Propose(ctx, j.log, name, actor, reason, c)
+	return registry.Propose(ctx, j.log, name, actor, reason, c)
 }
 
-func (j *Joining) newID() (string, error) { return fleet.NewID(j.rand) }
+func (j *Joining) newID() (string, error) { return registry.NewID(j.rand) }
 
-// Module returns the commands of this package. Migrations 500 and 510 of package fleet create its tables.
+// Module returns the commands of this package. Migrations 500 and 510 of package registry create its tables.
 func Module() state.Module {
 	return state.Module{Name: "joining", Alterations: []state.Alteration{tokenLimit, networkTokens, runningRings}, Commands: func(r *state.Registry) {
 		state.Handle(r, applyCreateNodeToken)

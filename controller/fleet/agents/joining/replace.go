@@ -7,10 +7,10 @@ import (
 	"io"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -108,7 +108,7 @@ func applyReplaceNode(a *state.Apply, c *clusterv1.ReplaceNode) (*clusterv1.Empt
 	if _, err := a.Exec(`UPDATE node_tokens SET replaces = 1 WHERE name = ?`, resource.JoinToken(t.Cluster, t.Id)); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, fleet.EndIdentity(a, node, "its host is replaced: "+c.Reason)
+	return &clusterv1.Empty{}, registry.EndIdentity(a, node, "its host is replaced: "+c.Reason)
 }
 
 // checkHostID compares the joining node's host ID with that of the previous incarnation, if both are known. A rejoin must

@@ -8,10 +8,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -42,10 +42,10 @@ func (p Pods) Join(ctx context.Context, s joining.JoinSpec, requested nodenames.
 	if c.Agent, c.Instance, err = record.EncodeFacts(s.Agent, s.Instance); err != nil {
 		return none, err
 	}
-	if c.NodeUid, err = fleet.NewID(rand.Reader); err != nil {
+	if c.NodeUid, err = registry.NewID(rand.Reader); err != nil {
 		return none, err
 	}
-	r, err := state.ReplyAs[*clusterv1.JoinNodeReply](fleet.Propose(ctx, p.Log, s.Cluster, "joining:"+s.Peer, "pod rule "+resource.Last(rule.Name), c))
+	r, err := state.ReplyAs[*clusterv1.JoinNodeReply](registry.Propose(ctx, p.Log, s.Cluster, "joining:"+s.Peer, "pod rule "+resource.Last(rule.Name), c))
 	if err != nil {
 		return none, err
 	}

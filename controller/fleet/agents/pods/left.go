@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -44,7 +44,7 @@ func (p Pods) revokeLeft(ctx context.Context) error {
 	var failures []error
 	for _, node := range left {
 		remove := &clusterv1.SetAgentState{Node: node, State: record.Revoked, Reason: leftReason}
-		if _, err := fleet.Propose(ctx, p.Log, node, watchActor, leftReason, remove); err != nil {
+		if _, err := registry.Propose(ctx, p.Log, node, watchActor, leftReason, remove); err != nil {
 			failures = append(failures, fmt.Errorf("remove %s: %w", node, err))
 		}
 	}
@@ -65,7 +65,7 @@ func (p Pods) deleteLeft(ctx context.Context) error {
 
 	var failures []error
 	for _, node := range revoked {
-		_, err := fleet.Propose(ctx, p.Log, node, watchActor, leftReason, &clusterv1.Forget{Name: node, Reason: leftReason})
+		_, err := registry.Propose(ctx, p.Log, node, watchActor, leftReason, &clusterv1.Forget{Name: node, Reason: leftReason})
 		if err != nil && !fault.Is(err, fault.Refused) {
 			failures = append(failures, fmt.Errorf("delete %s: %w", node, err))
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -25,7 +25,7 @@ func ringOf(own byte, members ...byte) *agentv1.InstanceFacts {
 func (f fixture) visit(name string, facts *agentv1.InstanceFacts) {
 	n, err := f.Fleet.GetNode(f.t.Context(), name)
 	f.want(err, "")
-	report, err := fleet.Report{UID: n.UID, Incarnation: n.Incarnation, Agent: &agentv1.AgentFacts{GenerationCounter: 1}, Instance: facts}.Encode()
+	report, err := registry.Report{UID: n.UID, Incarnation: n.Incarnation, Agent: &agentv1.AgentFacts{GenerationCounter: 1}, Instance: facts}.Encode()
 	f.want(err, "")
 
 	f.want(f.Fleet.Connected(f.t.Context(), report, "csm1", name), "")

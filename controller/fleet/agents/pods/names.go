@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -118,5 +118,5 @@ func updateNames(a *state.Apply, node string, rule PodRule) error {
 	if err != nil || slices.Equal(names.All(), previous.all.All()) {
 		return err
 	}
-	return fleet.WriteNames(a, node, names)
+	return registry.WriteNames(a, node, names)
 }

@@ -9,9 +9,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken"
 	"github.com/cassandra-security-manager/csm/controller/access/person"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -113,7 +113,7 @@ func (p Pods) SetRule(ctx context.Context, cluster, id string, spec RuleSpec, ac
 	if err != nil {
 		return err
 	}
-	_, err = fleet.Propose(ctx, p.Log, cluster, actor, "", &clusterv1.SetPodRule{Name: Rules.Name(cluster, id), Issuer: s.Issuer,
+	_, err = registry.Propose(ctx, p.Log, cluster, actor, "", &clusterv1.SetPodRule{Name: Rules.Name(cluster, id), Issuer: s.Issuer,
 		Keys: s.Keys, Namespace: s.Namespace, ServiceAccount: s.ServiceAccount, Domain: s.Domain, Networks: s.Networks, Options: options})
 	return err
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -46,9 +46,9 @@ func hasWork(ctx context.Context, q state.Querier, cluster string, targets []Tar
 	if len(nodes) == 0 {
 		return false, nil
 	}
-	obstacles, err := fleet.Obstacles(ctx, q, now, cluster, nodes...)
+	obstacles, err := registry.Obstacles(ctx, q, now, cluster, nodes...)
 	return slices.ContainsFunc(due, func(s dueStore) bool {
-		return !slices.ContainsFunc(obstacles[s.node], func(o fleet.Obstacle) bool { return o.Store == "" || o.Store == s.store })
+		return !slices.ContainsFunc(obstacles[s.node], func(o registry.Obstacle) bool { return o.Store == "" || o.Store == s.store })
 	}), err
 }
 

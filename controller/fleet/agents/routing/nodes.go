@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/grpc/status"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -95,7 +95,7 @@ func (s *service) SignForNode(ctx context.Context, call *clusterv1.SignForNodeRe
 	if err != nil {
 		return nil, err
 	}
-	template := fleet.TemplateNode
+	template := registry.TemplateNode
 	if call.Task != "" {
 		template = move.TemplateProbe
 	}

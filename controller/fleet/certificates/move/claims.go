@@ -330,7 +330,7 @@ type OpenClaim struct {
 
 // Default time limits.
 const (
-	// ClaimTTL is how long a move may take before its claim lapses. Package fleet extends it for a node that waits for
+	// ClaimTTL is how long a move may take before its claim lapses. Package registry extends it for a node that waits for
 	// Cassandra to poll its files.
 	ClaimTTL = 15 * time.Minute
 	// ProofTTL is how long a prober has to answer.

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -43,12 +43,12 @@ type fixture struct {
 	*orders.Service
 	t       *testing.T
 	log     *statetest.Log
-	fleet   *fleet.Fleet
+	fleet   *registry.Fleet
 	joining *joining.Joining
 }
 
 func newFixture(t *testing.T, signerName string) *fixture {
-	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard), fleet.Module(),
+	modules := []state.Module{keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard), registry.Module(),
 		joining.Module(), members.Module(), access.Module(), orders.Module()}
 	f := &fixture{t: t, log: statetest.New(t, fleettables.Complete(modules...)...)}
 
@@ -96,10 +96,10 @@ func (f *fixture) createCluster() {
 	f.Service = &orders.Service{Store: log.Store, Log: log, Authorities: cas, Clock: log.Clock,
 		CheckRules: func(context.Context, string) error { return nil }}
 	f.joining = joining.New(log.Store, log, log.Clock)
-	f.fleet = fleet.New(log.Store, log, log.Clock, func(context.Context, string) ([][]byte, error) {
+	f.fleet = registry.New(log.Store, log, log.Clock, func(context.Context, string) ([][]byte, error) {
 		return [][]byte{own.ActiveRoot().Certificate.Raw}, nil
 	})
-	f.must(f.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: prod, Authority: own.Name, Region: "eu"}, ann))
+	f.must(f.fleet.CreateCluster(ctx, registry.ClusterSpec{Name: prod, Authority: own.Name, Region: "eu"}, ann))
 }
 
 func (f *fixture) choose(name string) {
@@ -118,7 +118,7 @@ func (f *fixture) join(spec joining.TokenSpec) joining.Joined {
 
 	store := &agentv1.StoreFacts{Store: "client", State: agentv1.InstallState_INSTALL_STATE_ABSENT,
 		Ports: []*agentv1.Port{{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: "10.0.0.1", Port: 9042}}}
-	report, err := fleet.Report{UID: j.UID, Incarnation: j.Incarnation, Agent: facts, Instance: ring, Stores: []*agentv1.StoreFacts{store}}.Encode()
+	report, err := registry.Report{UID: j.UID, Incarnation: j.Incarnation, Agent: facts, Instance: ring, Stores: []*agentv1.StoreFacts{store}}.Encode()
 	f.must(err)
 	f.must(f.fleet.Reported(ctx, report))
 	return j

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
@@ -42,7 +42,7 @@ func (n Renewal) Request(ctx context.Context, authorities *authority.Authorities
 	}
 
 	r := issuance.Request{RequestID: "rehearsal", Actor: identity.AgentID(domain, n.UID, n.Incarnation).String(),
-		Tenant: resource.Segment(n.Node, "tenants"), Authority: n.Authority, Region: n.Region, Template: fleet.TemplateNode,
+		Tenant: resource.Segment(n.Node, "tenants"), Authority: n.Authority, Region: n.Region, Template: registry.TemplateNode,
 		Node: n.Node, Incarnation: n.Incarnation, Store: n.Store}
 	if r.CSR, err = CSR(); err != nil {
 		return r, fmt.Errorf("make a request: %w", err)

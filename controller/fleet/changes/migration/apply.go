@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -31,7 +31,7 @@ func storeResult(a *state.Apply, r *result) (*clusterv1.MigrationReply, error) {
 	}
 
 	if r.AsksHealth {
-		if _, err := fleet.AskHealth(a, r.Cluster); err != nil && r.EndMs == 0 { // a run must be able to end without its cluster
+		if _, err := registry.AskHealth(a, r.Cluster); err != nil && r.EndMs == 0 { // a run must be able to end without its cluster
 			return nil, err
 		}
 	}

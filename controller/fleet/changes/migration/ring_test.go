@@ -10,9 +10,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -201,7 +201,7 @@ func (r *ring) disconnect(n *node) {
 	links, err := r.w.Fleet.LinksOf(r.t.Context(), "csm1")
 	r.must(err)
 
-	l := links[slices.IndexFunc(links, func(l fleet.Link) bool { return l.Node == n.Node })]
+	l := links[slices.IndexFunc(links, func(l registry.Link) bool { return l.Node == n.Node })]
 	r.must(r.w.Fleet.Disconnected(r.t.Context(), l.UID, l.Incarnation, l.Stream))
 	n.isAway = true
 }

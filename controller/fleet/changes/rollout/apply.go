@@ -3,8 +3,8 @@ package rollout
 import (
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	resultsv1 "github.com/cassandra-security-manager/csm/protocol/results/v1"
@@ -135,7 +135,7 @@ func dropStore(a *state.Apply, r *row, d *resultsv1.RolloutStep_Dropping) error 
 }
 
 func requestHealth(a *state.Apply, r *row, wave int) (err error) {
-	if r.look, err = fleet.AskHealth(a, r.spec.Cluster); err != nil {
+	if r.look, err = registry.AskHealth(a, r.spec.Cluster); err != nil {
 		return err
 	}
 

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -58,7 +58,7 @@ func recorder() state.Module {
 type world struct {
 	t        testing.TB
 	log      *statetest.Log
-	fleet    *fleet.Fleet
+	fleet    *registry.Fleet
 	joining  *joining.Joining
 	rollouts *rollout.Rollouts
 	nodes    []*member
@@ -99,15 +99,15 @@ func owner() state.Module {
 // newWorld is a ring of proved nodes, named n1, n2 and so on, in the racks that are given.
 func newWorld(t testing.TB, racks ...string) *world {
 	t.Helper()
-	modules := fleettables.Complete(fleet.Module(rollout.Gate{}), joining.Module(), rollout.Module(), recorder(), owner())
+	modules := fleettables.Complete(registry.Module(rollout.Gate{}), joining.Module(), rollout.Module(), recorder(), owner())
 	w := &world{t: t, log: statetest.New(t, modules...)}
 	w.joining = joining.New(w.log.Store, w.log, w.log.Clock)
-	w.fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(context.Context, string) ([][]byte, error) {
+	w.fleet = registry.New(w.log.Store, w.log, w.log.Clock, func(context.Context, string) ([][]byte, error) {
 		return [][]byte{[]byte("anchor")}, nil
 	})
 	w.rollouts = rollout.New(w.log.Store, w.log, w.log.Clock)
 	w.log.OnSignal(t, rollout.StepSignal, w.rollouts.Watch)
-	if _, err := w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: old}, ann); err != nil {
+	if _, err := w.fleet.CreateCluster(ctx, registry.ClusterSpec{Name: cluster, Authority: old}, ann); err != nil {
 		t.Fatal(err)
 	}
 	for i, rack := range racks {
@@ -184,7 +184,7 @@ func (m *member) must(err error) {
 }
 
 func (m *member) connect() error {
-	r, err := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance,
+	r, err := registry.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance,
 		Stores: []*agentv1.StoreFacts{m.store}}.Encode()
 	m.must(err)
 	m.streams++

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -28,9 +28,9 @@ func Explain(ctx context.Context, q state.Querier, name string, now time.Time) (
 			waiting = append(waiting, x.Node)
 		}
 	}
-	var obstacles map[string][]fleet.Obstacle
+	var obstacles map[string][]registry.Obstacle
 	if len(waiting) > 0 {
-		if obstacles, err = fleet.Obstacles(ctx, q, now, r.Spec.Cluster, waiting...); err != nil {
+		if obstacles, err = registry.Obstacles(ctx, q, now, r.Spec.Cluster, waiting...); err != nil {
 			return r, err
 		}
 	}
@@ -68,7 +68,7 @@ func waitsForAgent(r Reason) bool {
 
 // withObstacles rewrites the reasons that have an obstacle. It keeps their codes, which scripts and alerts match. It is
 // pure.
-func withObstacles(reasons []Reason, kind string, obstacles map[string][]fleet.Obstacle) []Reason {
+func withObstacles(reasons []Reason, kind string, obstacles map[string][]registry.Obstacle) []Reason {
 	var first, rest []Reason
 	for _, r := range reasons {
 		if o := obstacleTo(kind, obstacles[r.Node]); o != nil && waitsForAgent(r) {
@@ -88,7 +88,7 @@ func withObstacles(reasons []Reason, kind string, obstacles map[string][]fleet.O
 }
 
 // obstacleTo returns the first obstacle that stops a move of this kind, or nil.
-func obstacleTo(kind string, all []fleet.Obstacle) *fleet.Obstacle {
+func obstacleTo(kind string, all []registry.Obstacle) *registry.Obstacle {
 	for _, o := range all {
 		switch {
 		case o.Code == nodehealth.NotTakenOver && kind != Renew:
@@ -105,7 +105,7 @@ func explainPlan(ctx context.Context, q state.Querier, now time.Time, p Plan, re
 	if refused != nil && len(p.Left) == 0 {
 		return p, refused
 	}
-	obstacles, err := fleet.Obstacles(ctx, q, now, p.Cluster)
+	obstacles, err := registry.Obstacles(ctx, q, now, p.Cluster)
 	if err != nil {
 		return p, err
 	}

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -92,13 +92,13 @@ func (m machine) write(a *state.Apply, r row, e *effect) (err error) {
 		err = m.raiseStores(a, r, x.Requests)
 
 	case *resultsv1.RotationEffect_LinkWithdrawal:
-		err = fleet.WithdrawLinkRequest(a, x.LinkWithdrawal)
+		err = registry.WithdrawLinkRequest(a, x.LinkWithdrawal)
 	case *resultsv1.RotationEffect_LinkCycle_:
-		_, err = fleet.RequestLinkCycle(a, x.LinkCycle.Node, x.LinkCycle.Reason)
+		_, err = registry.RequestLinkCycle(a, x.LinkCycle.Node, x.LinkCycle.Reason)
 	case *resultsv1.RotationEffect_LinkStage_:
 		for _, node := range x.LinkStage.Nodes {
 			if err == nil {
-				err = fleet.OrderLinkStage(a, node, x.LinkStage.Reason, ring.LinkStage(x.LinkStage.Stage), x.LinkStage.Orders)
+				err = registry.OrderLinkStage(a, node, x.LinkStage.Reason, ring.LinkStage(x.LinkStage.Stage), x.LinkStage.Orders)
 			}
 		}
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -25,7 +25,7 @@ func TestAnEmergencyEndsWithoutTheOldAnchorAndWithoutAPerson(t *testing.T) {
 	w.nodes[0].sees(map[byte]uint32{1: 2}) // a client that never reconnects
 	w.nodes[1].sees(nil)
 	w.nodes[2].sees(nil)
-	_, err := w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: bob, Authority: old, Region: "eu"}, ann)
+	_, err := w.fleet.CreateCluster(ctx, registry.ClusterSpec{Name: bob, Authority: old, Region: "eu"}, ann)
 	w.must(err)
 	want := w.wanted(young)
 	p, err := w.rotations.Plan(ctx, want)

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -47,7 +47,7 @@ func (w Wanted) check() error {
 	if w.Peers {
 		return nil
 	}
-	return fleet.CheckSameTenant(w.Cluster, w.Authority)
+	return registry.CheckSameTenant(w.Cluster, w.Authority)
 }
 
 // relaxedCodes returns the codes of the relaxed gates, in order.

@@ -6,14 +6,14 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // NewWithout is New with one gate taken out.
-func NewWithout(gate string, read fleet.Reader, log state.Log, clock clockwork.Clock, w Waves) *Rotations {
+func NewWithout(gate string, read registry.Reader, log state.Log, clock clockwork.Clock, w Waves) *Rotations {
 	r := New(read, log, clock, w)
 	r.gates = r.gates.Without(gate)
 	return r

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -139,7 +139,7 @@ func TestAQuorumLostInAnyPhaseStopsItThereAndNothingElse(t *testing.T) {
 func TestARingThatSharesTheCAKeepsIt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 3)
-	_, err := w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: bob, CassandraName: "ring", Authority: old, Region: "eu"}, ann)
+	_, err := w.fleet.CreateCluster(ctx, registry.ClusterSpec{Name: bob, CassandraName: "ring", Authority: old, Region: "eu"}, ann)
 	w.must(err)
 	other := resource.TrustDomain("default", "other")
 	before, err := w.fleet.GetTrustDomain(ctx, other)

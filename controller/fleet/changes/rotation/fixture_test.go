@@ -12,13 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -56,7 +56,7 @@ var ctx = context.Background()
 type world struct {
 	t           testing.TB
 	log         *statetest.Log
-	fleet       *fleet.Fleet
+	fleet       *registry.Fleet
 	joining     *joining.Joining
 	rotations   *rotation.Rotations
 	keyring     *keyring.Keyring
@@ -162,7 +162,7 @@ func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.
 		gates = append(gates, rollout.Gate{})
 	}
 	w.log = open(t, fleettables.Complete(keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}, move.Guard),
-		fleet.Module(gates...), joining.Module(), podJoins(), rollout.Module(), rotation.ModuleWithout(without, waves))...)
+		registry.Module(gates...), joining.Module(), podJoins(), rollout.Module(), rotation.ModuleWithout(without, waves))...)
 	w.log.OnSignal(t, rollout.StepSignal, rollout.New(w.log.Store, w.log, w.log.Clock).Watch)
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	w.must(err)
@@ -182,12 +182,12 @@ func emptyWorld(t testing.TB, open func(testing.TB, ...state.Module) *statetest.
 	}
 	w.issuance = issuance.New(w.authorities, w.log, w.log.Clock, rand.Reader, issuance.Options{})
 	w.joining = joining.New(w.log.Store, w.log, w.log.Clock)
-	w.fleet = fleet.New(w.log.Store, w.log, w.log.Clock, func(ctx context.Context, name string) ([][]byte, error) {
+	w.fleet = registry.New(w.log.Store, w.log, w.log.Clock, func(ctx context.Context, name string) ([][]byte, error) {
 		cs, err := w.authorities.Anchors(ctx, name)
 		return certificate.Raw(cs), err
 	})
 	w.rotations = rotation.NewWithout(without, w.log.Store, w.log, w.log.Clock, waves)
-	_, err = w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: old, Region: "eu"}, ann)
+	_, err = w.fleet.CreateCluster(ctx, registry.ClusterSpec{Name: cluster, Authority: old, Region: "eu"}, ann)
 	w.must(err)
 	return w
 }
@@ -287,7 +287,7 @@ func (w *world) gossip() {
 }
 
 func (m *member) report() error {
-	report := fleet.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance}
+	report := registry.Report{UID: m.uid, Incarnation: m.incarnation, Agent: m.agent, Instance: m.instance}
 	if m.store != nil {
 		report.Stores = []*agentv1.StoreFacts{m.store}
 	}

@@ -39,7 +39,7 @@ type machine struct {
 // Module returns the tables and commands of this package.
 func Module(w Waves) state.Module { return machine{All(), w}.module() }
 
-// Guard returns the checks that fleet runs on each move: fleet.Module(rotation.Guard()).
+// Guard returns the checks that fleet runs on each move: registry.Module(rotation.Guard()).
 func Guard() MoveGuard { return MoveGuard{All()} }
 
 func (m machine) module() state.Module {

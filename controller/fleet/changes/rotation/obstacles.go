@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/cause"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -17,7 +17,7 @@ import (
 
 // planObstacles lists what would block a rotation until an operator acts.
 func planObstacles(ctx context.Context, q state.Querier, now time.Time, p RotationPlan) (out []Reason, err error) {
-	obstacles, err := fleet.Obstacles(ctx, q, now, p.Cluster)
+	obstacles, err := registry.Obstacles(ctx, q, now, p.Cluster)
 	for _, node := range slices.Sorted(maps.Keys(obstacles)) {
 		if !slices.ContainsFunc(p.Members, func(m PlanMember) bool { return m.Node == node }) {
 			continue

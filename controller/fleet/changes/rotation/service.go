@@ -11,10 +11,10 @@ import (
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -25,7 +25,7 @@ import (
 
 // Rotations proposes commands and reads the state. It holds no state of its own.
 type Rotations struct {
-	read  fleet.Reader
+	read  registry.Reader
 	log   state.Log
 	clock clockwork.Clock
 	machine
@@ -35,7 +35,7 @@ type Rotations struct {
 }
 
 // New returns Rotations. Pass it the same Waves as Module.
-func New(read fleet.Reader, log state.Log, clock clockwork.Clock, w Waves) *Rotations {
+func New(read registry.Reader, log state.Log, clock clockwork.Clock, w Waves) *Rotations {
 	return &Rotations{read: read, log: log, clock: clock, machine: machine{All(), w}}
 }
 

@@ -13,11 +13,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/move"
 	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -45,7 +45,7 @@ type world struct {
 	authorities *authority.Authorities
 	door        *issuance.Issuance
 	people      *access.People
-	fleet       *fleet.Fleet
+	fleet       *registry.Fleet
 	joining     *joining.Joining
 	leaf        map[string]*x509.Certificate
 	chain       map[string][]*x509.Certificate
@@ -77,7 +77,7 @@ var controllers = []string{"csm1", "csm2", "csm3"}
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	return newWorldOn(t, statetest.New(t, fleettables.Complete(members.Module(), keyring.Module(), authority.Module(),
-		ledger.Module(authority.Issuers{}, move.Guard), fleet.Module(), joining.Module(), access.Module(), systemca.Module())...))
+		ledger.Module(authority.Issuers{}, move.Guard), registry.Module(), joining.Module(), access.Module(), systemca.Module())...))
 }
 
 func newWorldOn(t *testing.T, l *statetest.Log) *world {
@@ -95,7 +95,7 @@ func newWorldOn(t *testing.T, l *statetest.Log) *world {
 	w.door = issuance.New(w.authorities, l, l.Clock, rand.Reader, issuance.Options{HourlyCap: -1})
 	w.people = access.New(l.Store, l)
 	w.joining = joining.New(l.Store, l, l.Clock)
-	w.fleet = fleet.New(l.Store, l, l.Clock, func(context.Context, string) ([][]byte, error) { return [][]byte{[]byte("anchor")}, nil })
+	w.fleet = registry.New(l.Store, l, l.Clock, func(context.Context, string) ([][]byte, error) { return [][]byte{[]byte("anchor")}, nil })
 	w.Rotations = systemca.New(l.Store, l, l.Clock, w.authorities)
 	token := sha256.Sum256([]byte("token"))
 	for i, name := range controllers {

@@ -16,11 +16,11 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/joining"
 	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/systemca"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/pki/algorithm"
@@ -95,7 +95,7 @@ func (w *world) populate() *beings {
 		b := k.being(identity.ControllerID(td, name), resource.Controller(name))
 		b.leaf, b.roots, b.up = k.leaf[name], k.bundle(), true
 	}
-	_, err := k.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: "tenants/default/authorities/internal"}, "test")
+	_, err := k.fleet.CreateCluster(ctx, registry.ClusterSpec{Name: cluster, Authority: "tenants/default/authorities/internal"}, "test")
 	k.must(err)
 	for _, name := range []string{"n1", "n2"} {
 		k.launch(k.join(name))
@@ -139,7 +139,7 @@ func (k *beings) join(node string) *being {
 	k.must(err)
 	k.all = slices.DeleteFunc(k.all, func(b *being) bool { return b.name == j.Node }) // its old incarnation is revoked
 	b := k.being(identity.AgentID(td, j.UID, j.Incarnation), j.Node)
-	b.report, err = fleet.Report{UID: j.UID, Incarnation: j.Incarnation, Agent: agent, Instance: instance}.Encode()
+	b.report, err = registry.Report{UID: j.UID, Incarnation: j.Incarnation, Agent: agent, Instance: instance}.Encode()
 	k.must(err)
 	k.must(k.sign(b))
 	return b

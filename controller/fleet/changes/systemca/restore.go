@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -53,7 +53,7 @@ func (r *Rotations) ReplaceLost(ctx context.Context, controller identity.ID, key
 	if err != nil {
 		return err
 	}
-	agents, err := state.Read(ctx, r.store, fleet.Agents)
+	agents, err := state.Read(ctx, r.store, registry.Agents)
 	if err != nil {
 		return fmt.Errorf("read the agents: %w", err)
 	}

@@ -16,9 +16,9 @@ import (
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -423,7 +423,7 @@ func desiredRoots(ctx context.Context, q state.Querier) (DesiredRoots, error) {
 		return w, err
 	}
 	w.Running, w.Rotation, w.Phase, w.Turn = true, x.name, x.phase, x.turn
-	agents, err := fleet.Agents(ctx, q)
+	agents, err := registry.Agents(ctx, q)
 	if err != nil {
 		return w, err
 	}

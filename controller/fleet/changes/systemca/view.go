@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
@@ -148,7 +148,7 @@ func (s *viewLoader) loadControllers() (out []Identity, err error) {
 }
 
 func (s *viewLoader) loadAgents() (out []Identity, err error) {
-	all, err := fleet.Agents(s.ctx, s.q)
+	all, err := registry.Agents(s.ctx, s.q)
 	for _, g := range all {
 		out = append(out, s.withSighting(Identity{Kind: Agent, Name: g.Node, Connected: g.Connected},
 			identity.AgentID(s.sys.TrustDomain, g.UID, g.Incarnation)))

@@ -7,8 +7,8 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/rehearsal"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -17,7 +17,7 @@ import (
 
 // Rules are the templates, policies and name constraints that apply to a cluster's certificates.
 type Rules struct {
-	Fleet       *fleet.Fleet
+	Fleet       *registry.Fleet
 	Authorities *authority.Authorities
 	Issuance    *issuance.Issuance
 	Clock       clockwork.Clock

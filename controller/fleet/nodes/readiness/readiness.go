@@ -1,4 +1,4 @@
-// Package readiness builds the readiness report of a cluster. It combines the agents' facts (package fleet) with their
+// Package readiness builds the readiness report of a cluster. It combines the agents' facts (package registry) with their
 // scan results (package ledger), and passes them to shared/cassandra/readiness for evaluation. It changes and stores nothing.
 package readiness
 
@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
@@ -24,9 +24,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Facts is the part of package fleet that the report needs.
+// Facts is the part of package registry that the report needs.
 type Facts interface {
-	Facts(ctx context.Context, cluster string) ([]fleet.NodeFacts, error)
+	Facts(ctx context.Context, cluster string) ([]registry.NodeFacts, error)
 }
 
 // Inventory is the part of package ledger that the report needs.
@@ -40,7 +40,7 @@ type Sources struct {
 	Ledger Inventory
 	Rules  *rules.Rulebooks
 
-	Clusters *fleet.Fleet
+	Clusters *registry.Fleet
 	Issuers  *authority.Authorities
 
 	HostNames hostnames.Judge
@@ -156,7 +156,7 @@ func (s Sources) allowedKeys(ctx context.Context, cluster, authority string) ([]
 			return nil, err
 		}
 	}
-	if t := template.Choose(book.Templates, fleet.TemplateNode, resource.Last(cluster), region, resource.Last(authority)); t != nil {
+	if t := template.Choose(book.Templates, registry.TemplateNode, resource.Last(cluster), region, resource.Last(authority)); t != nil {
 		return t.Algorithms, nil
 	}
 	return nil, nil

@@ -14,17 +14,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-type facts []fleet.NodeFacts
+type facts []registry.NodeFacts
 
-func (f facts) Facts(context.Context, string) ([]fleet.NodeFacts, error) {
+func (f facts) Facts(context.Context, string) ([]registry.NodeFacts, error) {
 	if f == nil {
 		return nil, fault.New(fault.NotFound, "no-cluster", "none")
 	}
@@ -67,7 +67,7 @@ func TestAllPagesOfTheInventoryAreJudgedWithTheirNode(t *testing.T) {
 	inv := &inventory{}
 	for _, n := range []string{"a", "b", "c"} {
 		name := "tenants/t/clusters/c/nodes/" + n
-		f = append(f, fleet.NodeFacts{Name: name, State: record.Active, Connected: true, Instance: &agentv1.InstanceFacts{},
+		f = append(f, registry.NodeFacts{Name: name, State: record.Active, Connected: true, Instance: &agentv1.InstanceFacts{},
 			Stores: []*agentv1.StoreFacts{{Store: "node", KeystorePath: "/k", LeafSha256: sum[:], Anchors: [][]byte{sum[:]}}}})
 		inv.all = append(inv.all, ledger.Found{Node: name, Path: "/k", SHA256: hex.EncodeToString(sum[:]), DER: der, HasPrivateKey: true})
 	}

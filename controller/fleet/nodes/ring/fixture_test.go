@@ -39,7 +39,7 @@ func listing(nodes string) *agentv1.RingView {
 	return v
 }
 
-// fleetTables has the columns that this package reads of package fleet's tables.
+// fleetTables has the columns that this package reads of package registry's tables.
 const fleetTables = `
 CREATE TABLE nodes (name TEXT PRIMARY KEY, cluster TEXT, uid TEXT, incarnation INTEGER, instance BLOB, running INTEGER) STRICT, WITHOUT ROWID;
 CREATE TABLE agents (uid TEXT, incarnation INTEGER, node TEXT, state TEXT, mode INTEGER, connected INTEGER,
@@ -113,7 +113,7 @@ func (r *storedRing) encode(i *agentv1.InstanceFacts) *clusterv1.AgentReported {
 	return c
 }
 
-// apply stores a command as package fleet does. wanted is true if the agent must send a body that it has left out.
+// apply stores a command as package registry does. wanted is true if the agent must send a body that it has left out.
 func (r *storedRing) apply(node byte, hostID string, c *clusterv1.AgentReported) (wanted bool, err error) {
 	n := Reporter{Node: nameOf(node), Cluster: testCluster, Incarnation: 1}
 	err = r.try(func(a *state.Apply) error {

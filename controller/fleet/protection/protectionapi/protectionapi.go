@@ -6,8 +6,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -22,11 +22,11 @@ var permissions = rest.Permissions{
 
 type service struct {
 	env   feature.Env
-	fleet *fleet.Fleet
+	fleet *registry.Fleet
 }
 
 // Feature returns the routes, conditions and metrics of protections.
-func Feature(env feature.Env, f *fleet.Fleet) feature.Feature {
+func Feature(env feature.Env, f *registry.Fleet) feature.Feature {
 	s := service{env, f}
 	return feature.Feature{Permissions: permissions, Events: protection.Events, Routes: s.routes,
 		Conditions: health.SameEverywhere(s.conditions),

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -54,7 +54,7 @@ func (ringDown) Fill(ctx context.Context, missing []*ledger.Certificate) error {
 func TestRulesThatNeedABodyAreUnknownWhileTheLedgersRingIsDown(t *testing.T) {
 	t.Parallel()
 	var rows statetest.Seeder
-	l := statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(), scan.Module(), access.Module(),
+	l := statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), registry.Module(), scan.Module(), access.Module(),
 		rows.Module())
 	now := l.Clock.Now()
 	rows.Insert(t, l, "certificates", statetest.Row{"sha256": make([]byte, 32), "tenant": "default", "state": "active",
@@ -72,7 +72,7 @@ func TestRulesThatNeedABodyAreUnknownWhileTheLedgersRingIsDown(t *testing.T) {
 func TestARenewalKeepsTheAgeOfItsKey(t *testing.T) {
 	t.Parallel()
 	var rows statetest.Seeder
-	l := statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(), scan.Module(), access.Module(),
+	l := statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), registry.Module(), scan.Module(), access.Module(),
 		rows.Module())
 	now := l.Clock.Now()
 	for i, start := range []time.Time{now.Add(-800 * day), now} {

@@ -6,8 +6,8 @@ import (
 	"net"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/inventory/served"
@@ -18,13 +18,13 @@ import (
 )
 
 // NodeChains is the source of the chains that managed nodes serve. The CAs in a node's truststores are trusted for it.
-func NodeChains(store state.Viewer, f *fleet.Fleet, reports ringreadiness.Sources) Source {
+func NodeChains(store state.Viewer, f *registry.Fleet, reports ringreadiness.Sources) Source {
 	return func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error {
 		validator, err := scan.NewValidator(ctx, store, tenant, now)
 		if err != nil {
 			return err
 		}
-		return eachCluster(ctx, f, tenant, func(c *fleet.Cluster) error {
+		return eachCluster(ctx, f, tenant, func(c *registry.Cluster) error {
 			ports, err := reports.Ports(ctx, c.Name, now)
 			for _, p := range ports {
 				take(describeNodeChain(ctx, validator, p))

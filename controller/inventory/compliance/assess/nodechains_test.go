@@ -8,9 +8,9 @@ import (
 	"net"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -22,7 +22,7 @@ import (
 
 func TestANodesChainMustLeadToACAInItsTruststore(t *testing.T) {
 	t.Parallel()
-	log := statetest.New(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}), fleet.Module())
+	log := statetest.New(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}), registry.Module())
 	validator, err := scan.NewValidator(t.Context(), log.Store, "default", statetest.Start)
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,7 @@ package assess
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
@@ -24,7 +24,7 @@ var whyNodeFactIsMissing = map[string]string{
 	"open_port": "a port is not examined, or the agent cannot list the ports; see `csm protection list`",
 }
 
-func nodeFacts(n fleet.NodeFacts, report *readiness.NodeReport, now time.Time) catalog.Facts {
+func nodeFacts(n registry.NodeFacts, report *readiness.NodeReport, now time.Time) catalog.Facts {
 	f := facts.OfNode(n.Instance, report, now)
 	f["name"], f["cluster"] = resource.Last(n.Name), resource.Segment(n.Name, "clusters")
 	return f

@@ -3,9 +3,9 @@ package assess
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -16,7 +16,7 @@ import (
 )
 
 // memberSubjects returns the subjects of all members of a ring, with or without an agent.
-func memberSubjects(cluster string, nodes []fleet.NodeFacts, report readiness.Report, m ring.Membership, now time.Time) (out []Subject) {
+func memberSubjects(cluster string, nodes []registry.NodeFacts, report readiness.Report, m ring.Membership, now time.Time) (out []Subject) {
 	reports, listed, enrolled := map[string]*readiness.NodeReport{}, map[string]bool{}, map[string]bool{}
 	for i, r := range report.Nodes {
 		reports[r.Node] = &report.Nodes[i]

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -28,16 +28,16 @@ func eachPage[T any](list func(token string) ([]T, string, error), take func(*T)
 	}
 }
 
-func eachCluster(ctx context.Context, f *fleet.Fleet, tenant string, take func(*fleet.Cluster) error) error {
-	return eachPage(func(token string) ([]fleet.Cluster, string, error) {
-		return f.ListClusters(ctx, tenant, fleet.Page{Size: pageSize, Token: token})
+func eachCluster(ctx context.Context, f *registry.Fleet, tenant string, take func(*registry.Cluster) error) error {
+	return eachPage(func(token string) ([]registry.Cluster, string, error) {
+		return f.ListClusters(ctx, tenant, registry.Page{Size: pageSize, Token: token})
 	}, take)
 }
 
-func eachStore(ctx context.Context, f *fleet.Fleet, cluster string, take func(fleet.Store)) error {
-	return eachPage(func(token string) ([]fleet.Node, string, error) {
-		return f.ListNodes(ctx, cluster, fleet.Page{Size: pageSize, Token: token})
-	}, func(n *fleet.Node) error {
+func eachStore(ctx context.Context, f *registry.Fleet, cluster string, take func(registry.Store)) error {
+	return eachPage(func(token string) ([]registry.Node, string, error) {
+		return f.ListNodes(ctx, cluster, registry.Page{Size: pageSize, Token: token})
+	}, func(n *registry.Node) error {
 		for _, s := range n.Stores {
 			if n.State != "revoked" {
 				take(s)
@@ -48,9 +48,9 @@ func eachStore(ctx context.Context, f *fleet.Fleet, cluster string, take func(fl
 }
 
 // Rings is the source of rings and their nodes.
-func Rings(f *fleet.Fleet, reports ringreadiness.Sources, roles RoleReader) Source {
+func Rings(f *registry.Fleet, reports ringreadiness.Sources, roles RoleReader) Source {
 	return func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error {
-		return eachCluster(ctx, f, tenant, func(c *fleet.Cluster) error {
+		return eachCluster(ctx, f, tenant, func(c *registry.Cluster) error {
 			nodes, err := f.Facts(ctx, c.Name)
 			if err != nil {
 				return err
@@ -70,7 +70,7 @@ func Rings(f *fleet.Fleet, reports ringreadiness.Sources, roles RoleReader) Sour
 				}
 			}
 			unmanaged, overdue := 0, 0
-			err = eachStore(ctx, f, c.Name, func(s fleet.Store) {
+			err = eachStore(ctx, f, c.Name, func(s registry.Store) {
 				if s.State == "foreign" {
 					unmanaged++
 				} else if !s.RenewAt.IsZero() && now.Sub(s.RenewAt) > 24*time.Hour {

@@ -7,8 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
@@ -21,7 +21,7 @@ import (
 type RoleReader func(ctx context.Context, cluster string) (systemauth.Summary, error)
 
 // addFacts adds what the roles and the agents' attempts show to the subject of a ring. A default password that works anywhere counts.
-func (read RoleReader) addFacts(ctx context.Context, s *Subject, nodes []fleet.NodeFacts, now time.Time) {
+func (read RoleReader) addFacts(ctx context.Context, s *Subject, nodes []registry.NodeFacts, now time.Time) {
 	why := "the hash of the password cannot be checked"
 	if summary, err := read.ifRunning(ctx, s.Resource, nodes); err != nil {
 		why = fault.From(err).Message + "; CSM reads roles through `csm db connect`"
@@ -43,8 +43,8 @@ func (read RoleReader) addFacts(ctx context.Context, s *Subject, nodes []fleet.N
 }
 
 // ifRunning spares the timeouts of a cluster that is known to be down.
-func (read RoleReader) ifRunning(ctx context.Context, cluster string, nodes []fleet.NodeFacts) (systemauth.Summary, error) {
-	if !slices.ContainsFunc(nodes, func(n fleet.NodeFacts) bool { return n.Instance.GetRunning() }) {
+func (read RoleReader) ifRunning(ctx context.Context, cluster string, nodes []registry.NodeFacts) (systemauth.Summary, error) {
+	if !slices.ContainsFunc(nodes, func(n registry.NodeFacts) bool { return n.Instance.GetRunning() }) {
 		return systemauth.Summary{}, fault.New(fault.Unavailable, "ring-unreachable", "no agent reports a running node")
 	}
 	return read(ctx, cluster)
@@ -58,7 +58,7 @@ type NodesWithRoles struct {
 }
 
 // Facts implements readiness.Facts. Roles that cannot be read add nothing; the condition database-unreachable reports that.
-func (w NodesWithRoles) Facts(ctx context.Context, cluster string) ([]fleet.NodeFacts, error) {
+func (w NodesWithRoles) Facts(ctx context.Context, cluster string) ([]registry.NodeFacts, error) {
 	nodes, err := w.Nodes.Facts(ctx, cluster)
 	if err != nil {
 		return nil, err

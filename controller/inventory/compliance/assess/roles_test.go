@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/readiness"
@@ -15,9 +15,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cassandra/tlschange"
 )
 
-type fixedNodes []fleet.NodeFacts
+type fixedNodes []registry.NodeFacts
 
-func (n fixedNodes) Facts(context.Context, string) ([]fleet.NodeFacts, error) { return n, nil }
+func (n fixedNodes) Facts(context.Context, string) ([]registry.NodeFacts, error) { return n, nil }
 
 func TestADefaultPasswordCountsFromRolesOrFromAnAgent(t *testing.T) {
 	const kept, lost = agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, agentv1.ProtectionResult_PROTECTION_RESULT_LOST

@@ -15,10 +15,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/remedy"
@@ -56,7 +56,7 @@ var permissions = rest.Permissions{
 
 // Deps are what assessments read and what remedies use.
 type Deps struct {
-	Fleet       *fleet.Fleet
+	Fleet       *registry.Fleet
 	Readiness   readiness.Sources
 	Rollouts    *rollout.Rollouts
 	Authorities *authority.Authorities

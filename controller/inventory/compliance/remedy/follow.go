@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -84,7 +84,7 @@ func (r *Remedies) progress(ctx context.Context, m compliance.Remediation) (resu
 	if err != nil {
 		return "", "", err
 	}
-	moves, _, err := r.Fleet.ListMoves(ctx, node.Name, fleet.Page{})
+	moves, _, err := r.Fleet.ListMoves(ctx, node.Name, registry.Page{})
 	result, detail = renewalProgress(node, moves, resource.Last(m.Target), generation, age)
 	return result, detail, err
 }
@@ -99,7 +99,7 @@ func rolloutProgress(r rollout.Rollout) (result, detail string) {
 	return compliance.Failed, "the rollout is " + r.State + ": " + r.Note
 }
 
-func renewalProgress(n fleet.Node, moves []fleet.Move, store string, generation uint64, age time.Duration) (result, detail string) {
+func renewalProgress(n registry.Node, moves []registry.Move, store string, generation uint64, age time.Duration) (result, detail string) {
 	for _, m := range moves {
 		if resource.Last(m.Store) == store && m.Generation >= generation &&
 			slices.Contains([]string{"rolled-back", "refused", "failed"}, m.Outcome) {

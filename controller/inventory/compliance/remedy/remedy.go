@@ -11,8 +11,8 @@ import (
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -37,7 +37,7 @@ var Permissions = map[string]string{compliance.Renew: "node:renew", compliance.R
 // Remedies starts and follows remediations.
 type Remedies struct {
 	Env       feature.Env
-	Fleet     *fleet.Fleet
+	Fleet     *registry.Fleet
 	Rollouts  *rollout.Rollouts
 	Issuance  *issuance.Issuance
 	Ledger    ledger.Ledger

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -144,7 +144,7 @@ func TestWhichCertificatesRaiseWhichAlert(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := &sources{t: t}
-			s.Log = statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(), scan.Module(), Module(),
+			s.Log = statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), registry.Module(), scan.Module(), Module(),
 				holder.Module(), s.rows.Module())
 			for node, agent := range map[string]string{n1: "active", n2: "suspended", removed: "revoked"} {
 				s.rows.Insert(t, s.Log, "nodes", statetest.Row{"name": node, "uid": node, "cluster": prod})

@@ -14,9 +14,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agents/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -41,7 +41,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t}
-	f.log = statetest.New(t, ledger.Module(authority.Issuers{}), fleet.Module(), scan.Module(), access.Module(), compliance.Module(),
+	f.log = statetest.New(t, ledger.Module(authority.Issuers{}), registry.Module(), scan.Module(), access.Module(), compliance.Module(),
 		servicelevel.Module(), trend.Module(), keyring.Module(), authority.Module(), login.Module(login.Hooks{}), push.Module(),
 		gateway.Module(), bundle.Module(nil), serverkeys.Module(), f.rows.Module())
 	f.Reader = Reader{Store: f.log.Store, Tenant: "default", Now: f.log.Clock.Now()}

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cassandra/safety"
@@ -52,8 +52,8 @@ type ClusterSummary struct {
 
 // Facts are what the summary of one cluster rests on.
 type Facts struct {
-	Cluster fleet.Cluster
-	Nodes   []fleet.Outline
+	Cluster registry.Cluster
+	Nodes   []registry.Outline
 	// Members is the size of the ring as agents report it, which includes members without an agent.
 	Members int
 	Work    []ClusterWork
@@ -96,7 +96,7 @@ func (f Facts) Safety() (*safety.Verdict, *safety.Rule) {
 			c.Nodes = append(c.Nodes, n.Safety.Accepting(f.Declared.Accepts))
 		}
 	}
-	if isAwaited := slices.ContainsFunc(f.Nodes, func(n fleet.Outline) bool { return n.Pending }); isAwaited && (len(c.Nodes) == 0 || f.Members == 0) {
+	if isAwaited := slices.ContainsFunc(f.Nodes, func(n registry.Outline) bool { return n.Pending }); isAwaited && (len(c.Nodes) == 0 || f.Members == 0) {
 		c.Nodes = append(c.Nodes, safety.Node{})
 	}
 	if len(c.Nodes) == 0 || f.Cluster.Released != nil {
@@ -174,7 +174,7 @@ func (s *ClusterSummary) AddProtections(all []protection.Protection) {
 }
 
 // AddAuthorities takes the CAs of each node's proven certificates. During a rotation they are not yet the cluster's CA.
-func (s *ClusterSummary) AddAuthorities(nodes []fleet.Outline, byNode map[string][]string) {
+func (s *ClusterSummary) AddAuthorities(nodes []registry.Outline, byNode map[string][]string) {
 	for _, n := range nodes {
 		if isVerified(n) {
 			s.Authorities = append(s.Authorities, byNode[n.Name]...)
@@ -185,8 +185,8 @@ func (s *ClusterSummary) AddAuthorities(nodes []fleet.Outline, byNode map[string
 	s.Authorities = slices.Compact(s.Authorities)
 }
 
-func isVerified(n fleet.Outline) bool {
-	isUnproven := func(s fleet.StoreOutline) bool { return s.State != "proven" }
+func isVerified(n registry.Outline) bool {
+	isUnproven := func(s registry.StoreOutline) bool { return s.State != "proven" }
 	isServing := n.Liveness == nodehealth.Running && !n.Safety.ServesNoCertificate
 	return isServing && len(n.Stores) > 0 && !slices.ContainsFunc(n.Stores, isUnproven)
 }
@@ -196,7 +196,7 @@ func isWithin(name, parent string) bool {
 	return found && (rest == "" || rest[0] == '/')
 }
 
-func (s *ClusterSummary) addNode(n fleet.Outline) {
+func (s *ClusterSummary) addNode(n registry.Outline) {
 	s.Nodes++
 
 	for _, store := range n.Stores {

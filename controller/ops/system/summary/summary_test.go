@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -22,8 +22,8 @@ const prod = "tenants/a/clusters/prod"
 func healthyFacts() Facts {
 	sound := safety.OfNode(safetytest.MakeSound(&agentv1.InstanceFacts{}, time.Time{}), time.Time{})
 	return Facts{Current: true,
-		Cluster: fleet.Cluster{Name: prod, TrustDomain: "tenants/a/trustDomains/prod", Authority: "tenants/a/authorities/root"},
-		Nodes:   []fleet.Outline{{Liveness: nodehealth.Running, Safety: sound}, {Liveness: nodehealth.Unknown, Removed: true}}}
+		Cluster: registry.Cluster{Name: prod, TrustDomain: "tenants/a/trustDomains/prod", Authority: "tenants/a/authorities/root"},
+		Nodes:   []registry.Outline{{Liveness: nodehealth.Running, Safety: sound}, {Liveness: nodehealth.Unknown, Removed: true}}}
 }
 
 func TestStatus(t *testing.T) {
@@ -138,8 +138,8 @@ func TestMembersWithoutAnAgentCountAndAreNotKnownToBeProtected(t *testing.T) {
 }
 
 func TestOnlyTheCAsOfVerifiedNodesAreNamed(t *testing.T) {
-	proven := []fleet.StoreOutline{{State: "proven"}}
-	nodes := []fleet.Outline{{Name: "n1", Liveness: nodehealth.Running, Stores: proven}, {Name: "n2", Liveness: nodehealth.Stopped, Stores: proven},
+	proven := []registry.StoreOutline{{State: "proven"}}
+	nodes := []registry.Outline{{Name: "n1", Liveness: nodehealth.Running, Stores: proven}, {Name: "n2", Liveness: nodehealth.Stopped, Stores: proven},
 		{Name: "n3", Liveness: nodehealth.Running, Stores: proven, Safety: safety.Node{ServesNoCertificate: true}}}
 
 	var s ClusterSummary
@@ -175,7 +175,7 @@ func TestTheRolesShowADefaultPasswordThatNoAgentHasTried(t *testing.T) {
 func TestAnInvitedNodeCountsOnlyIfTheRingMayHaveIt(t *testing.T) {
 	for members, want := range map[int]string{0: "unknown", 1: "ok", 2: "unknown"} {
 		f := healthyFacts()
-		f.Members, f.Nodes = members, append(f.Nodes[:1], fleet.Outline{Name: f.Cluster.Name + "/nodes/invited", Pending: true})
+		f.Members, f.Nodes = members, append(f.Nodes[:1], registry.Outline{Name: f.Cluster.Name + "/nodes/invited", Pending: true})
 
 		if got := Of(f).Status; got != want {
 			t.Errorf("with %d members: got %s, want %s", members, got, want)

@@ -10,8 +10,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -74,7 +74,7 @@ type Status struct {
 	Problems    []string `json:"problems" doc:"problems of controllers, each with its remedy"`
 	// Conditions and Nodes also make the state degraded.
 	Conditions  []health.Condition `json:"conditions" doc:"what is wrong with the system apart from its controllers"`
-	Nodes       []fleet.Trouble    `json:"nodes" doc:"what is wrong with nodes, counted by cluster; at most a minute old"`
+	Nodes       []registry.Trouble `json:"nodes" doc:"what is wrong with nodes, counted by cluster; at most a minute old"`
 	Regions     []Region           `json:"regions" doc:"what the controllers of each region can do"`
 	Controllers []Controller       `json:"controllers"`
 	Freezes     []freeze.Freeze    `json:"freezes"`

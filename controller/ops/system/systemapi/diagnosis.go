@@ -10,9 +10,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	wire "github.com/cassandra-security-manager/csm/controller/platform/api"
@@ -151,7 +151,7 @@ func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach
 	var expiring []string // the doctor says only of these why they do not move
 	now := s.Clock.Now()
 	for _, n := range nodes {
-		if slices.ContainsFunc(n.Stores, func(s fleet.StoreOutline) bool { return s.ExpiresWithin(limits.Warning, now) }) {
+		if slices.ContainsFunc(n.Stores, func(s registry.StoreOutline) bool { return s.ExpiresWithin(limits.Warning, now) }) {
 			expiring = append(expiring, n.Name)
 		}
 	}
@@ -165,7 +165,7 @@ func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach
 }
 
 // nodeFacts copies the fields that the doctor reads.
-func nodeFacts(n fleet.Outline, why string) wire.Node {
+func nodeFacts(n registry.Outline, why string) wire.Node {
 	out := wire.Node{Name: n.Name, Why: why, Conditions: conditionFacts(n.Conditions)}
 	out.Agent.Connected, out.Instance.Running = n.Connected, n.Running
 	for _, s := range n.Stores {

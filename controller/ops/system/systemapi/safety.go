@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
@@ -38,7 +38,7 @@ func (s *api) clusterFacts(ctx context.Context, in *diagnosisRequest, reach rest
 		return nil, err
 	}
 
-	nodes := map[string][]fleet.Outline{}
+	nodes := map[string][]registry.Outline{}
 	for _, n := range outlines {
 		cluster := resource.Parent(n.Name)
 		nodes[cluster] = append(nodes[cluster], n)
@@ -85,7 +85,7 @@ func addExposures(clusters []summary.Facts, conditions []health.Condition) {
 func safetyConditions(clusters []summary.Facts) (out []health.Condition) {
 	for _, f := range clusters {
 		verdict, worst := f.Safety()
-		isObserved := slices.ContainsFunc(f.Nodes, func(n fleet.Outline) bool { return n.Safety.Observed })
+		isObserved := slices.ContainsFunc(f.Nodes, func(n registry.Outline) bool { return n.Safety.Observed })
 		if verdict == nil || worst == nil && !isObserved {
 			continue
 		}

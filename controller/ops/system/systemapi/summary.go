@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
@@ -90,9 +90,9 @@ func distinctWaits(findings []doctor.Finding) (out []doctor.Finding) {
 	return out
 }
 
-func (s *api) selectedClusters(ctx context.Context, in *diagnosisRequest) (all []fleet.Cluster, err error) {
-	for page := (fleet.Page{Size: 1000}); ; {
-		var clusters []fleet.Cluster
+func (s *api) selectedClusters(ctx context.Context, in *diagnosisRequest) (all []registry.Cluster, err error) {
+	for page := (registry.Page{Size: 1000}); ; {
+		var clusters []registry.Cluster
 		if clusters, page.Token, err = s.Fleet.ListClusters(ctx, in.Tenant, page); err != nil {
 			return nil, err
 		}

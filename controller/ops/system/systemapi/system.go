@@ -7,9 +7,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -79,7 +79,7 @@ func (s *api) systemVerb(id, verb, summary string, do func(ctx context.Context, 
 			if err := rest.Effect(do(ctx, in.Body)); err != nil {
 				return nil, err
 			}
-			st, err := s.status(fleet.AfterFreeze(ctx))
+			st, err := s.status(registry.AfterFreeze(ctx))
 			return &rest.Body[Status]{Body: st}, err
 		})
 }
@@ -124,7 +124,7 @@ func (s *api) status(ctx context.Context) (Status, error) {
 	if out.steps, err = s.Fleet.Steps(ctx); err != nil {
 		return Status{}, err
 	}
-	out.Conditions, out.Nodes = append([]health.Condition{}, out.steps.Unexplained(conditions)...), append([]fleet.Trouble{}, nodes...)
+	out.Conditions, out.Nodes = append([]health.Condition{}, out.steps.Unexplained(conditions)...), append([]registry.Trouble{}, nodes...)
 	for _, m := range st.Members {
 		out.Controllers = append(out.Controllers, controllerOf(m))
 	}
@@ -135,7 +135,7 @@ func (s *api) status(ctx context.Context) (Status, error) {
 // notSecuredYet are the problems with which every trial begins. A secured cluster that gets them also has a lost protection.
 var notSecuredYet = []string{"cql-plaintext", "internode-plaintext", "optional"}
 
-func (s Status) isDegradedBy(t fleet.Trouble) bool {
+func (s Status) isDegradedBy(t registry.Trouble) bool {
 	isExpected := s.isTrial && slices.Contains(notSecuredYet, t.Type)
 	return t.First.Degrades() && !isExpected
 }

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -25,7 +25,7 @@ type Deps struct {
 	Env     feature.Env
 	Members Members
 	Keyring *keyring.Keyring
-	Fleet   *fleet.Fleet
+	Fleet   *registry.Fleet
 	Grace   *grace.Grace
 	Outages *outage.Watch
 	// These supply the work in progress for the summaries of clusters.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -23,7 +23,7 @@ func (s Status) within(reach rest.Reach) Status {
 		FIPSModule: s.FIPSModule, isTrial: s.isTrial,
 		Problems: []string{}, Regions: []Region{}, Controllers: []Controller{}}
 	out.Conditions = slices.DeleteFunc(s.Conditions, func(c health.Condition) bool { return !reach.Covers(c.Resource) })
-	out.Nodes = slices.DeleteFunc(s.Nodes, func(t fleet.Trouble) bool { return !reach.Covers(t.Cluster) })
+	out.Nodes = slices.DeleteFunc(s.Nodes, func(t registry.Trouble) bool { return !reach.Covers(t.Cluster) })
 	out.Freezes = slices.DeleteFunc(s.Freezes, func(f freeze.Freeze) bool { return !reach.Touches(f.Scope) })
 	for i, f := range out.Freezes {
 		if !reach.Covers(f.Scope) { // its counts include other clusters

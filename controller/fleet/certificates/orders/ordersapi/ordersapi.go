@@ -7,8 +7,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
@@ -28,12 +28,12 @@ var permissions = rest.Permissions{
 type service struct {
 	*orders.Service
 	env      feature.Env
-	fleet    *fleet.Fleet
+	fleet    *registry.Fleet
 	issuance *issuance.Issuance
 }
 
 // Feature returns the routes, the loop, the conditions and the metrics of orders.
-func Feature(env feature.Env, f *fleet.Fleet, cas *authority.Authorities, issuer *issuance.Issuance, signers signer.Signers) feature.Feature {
+func Feature(env feature.Env, f *registry.Fleet, cas *authority.Authorities, issuer *issuance.Issuance, signers signer.Signers) feature.Feature {
 	s := service{&orders.Service{Store: env.Store, Log: env.Log, Authorities: cas, Signers: signers, Clock: env.Clock}, env, f, issuer}
 	s.CheckRules = s.checkRules
 

@@ -10,9 +10,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/certificates/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/migration/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
@@ -27,12 +27,12 @@ import (
 
 type service struct {
 	env      feature.Env
-	fleet    *fleet.Fleet
+	fleet    *registry.Fleet
 	issuance *issuance.Issuance
 }
 
 // Feature returns the loop, its condition and the route.
-func Feature(env feature.Env, f *fleet.Fleet, cas *authority.Authorities, i *issuance.Issuance) feature.Feature {
+func Feature(env feature.Env, f *registry.Fleet, cas *authority.Authorities, i *issuance.Issuance) feature.Feature {
 	keeper := &peers.Keeper{Store: env.Store, Authorities: cas, Clock: env.Clock}
 	return feature.Feature{Conditions: keeper.Conditions, Permissions: rest.Permissions{"cluster:load": rest.Operator}, Routes: service{env, f, i}.routes,
 		// After a restore, the agents must first report which peer CAs their rings trust.

@@ -4,10 +4,10 @@ package rolloutapi
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/changes/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodes/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/registry"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -15,7 +15,7 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Rollouts  *rollout.Rollouts
-	Fleet     *fleet.Fleet
+	Fleet     *registry.Fleet
 	Readiness readiness.Sources
 }
 

@@ -1,3 +1,0 @@
-package fleet_test
-
-import _ "github.com/cassandra-security-manager/csm/test/harness/loopback" // made-up names reach no DNS server

@@ -1,0 +1,3 @@
+package registry_test
+
+import _ "github.com/cassandra-security-manager/csm/test/harness/loopback" // made-up names reach no DNS server
